@@ -1,5 +1,6 @@
 #pragma once
-// The commands, a file each. Those that talk to brokers are coroutines over an open Session.
+// What the commands share. Each has a file that defines run_command() for its type of `Command`. Those that talk to
+// brokers take a Context, and are coroutines over an open Session.
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -50,45 +51,6 @@ struct Context {
 };
 
 using CommandTask = runtime::Task<ExitCode>;
-
-CommandTask topic_create(const Context& context, const TopicCreate& asked);
-CommandTask rule_command(const Context& context, const RuleCommand& asked);
-CommandTask table_command(const Context& context, const TableCommand& asked);
-CommandTask topic_list(const Context& context, const TopicList& asked);
-CommandTask topic_describe(const Context& context, const TopicDescribe& asked);
-CommandTask topic_alter(const Context& context, const TopicAlter& asked);
-CommandTask topic_delete(const Context& context, const TopicDelete& asked);
-CommandTask topic_offsets(const Context& context, const TopicOffsets& asked);
-CommandTask topic_sizes(const Context& context, const TopicSizes& asked);
-CommandTask topic_trim(const Context& context, const TopicTrim& asked);
-CommandTask config_describe(const Context& context, const ConfigDescribe& asked);
-CommandTask config_alter(const Context& context, const ConfigAlter& asked);
-CommandTask cluster_id(const Context& context, const ClusterId& asked);
-CommandTask cluster_api_versions(const Context& context, const ClusterApiVersions& asked);
-CommandTask cluster_describe(const Context& context, const ClusterDescribe& asked);
-CommandTask cluster_health(const Context& context, const ClusterHealth& asked);
-CommandTask cluster_add_controller(const Context& context, const AddController& asked);
-CommandTask cluster_remove_controller(const Context& context, const RemoveController& asked);
-CommandTask cluster_unregister(const Context& context, const UnregisterBroker& asked);
-CommandTask cluster_quorum(const Context& context, const ClusterQuorum& asked);
-CommandTask cluster_features(const Context& context, const ClusterFeatures& asked);
-CommandTask upgrade_features(const Context& context, const UpgradeFeatures& asked);
-CommandTask client_list(const Context& context, const ClientList& asked);
-CommandTask group_list(const Context& context, const GroupList& asked);
-CommandTask group_describe(const Context& context, const GroupDescribe& asked);
-CommandTask group_reset(const Context& context, const GroupReset& asked);
-CommandTask group_delete(const Context& context, const GroupDelete& asked);
-CommandTask group_delete_offsets(const Context& context, const GroupDeleteOffsets& asked);
-CommandTask group_redrive(const Context& context, const GroupRedrive& asked);
-CommandTask txn_list(const Context& context, const TransactionList& asked);
-CommandTask txn_describe(const Context& context, const TransactionDescribe& asked);
-CommandTask txn_describe_producers(const Context& context, const TransactionProducers& asked);
-CommandTask txn_find_hanging(const Context& context, const TransactionFindHanging& asked);
-CommandTask txn_abort(const Context& context, const TransactionAbort& asked);
-CommandTask txn_fence(const Context& context, const TransactionFence& asked);
-CommandTask produce(const Context& context, const Produce& asked);
-CommandTask consume(const Context& context, const Consume& asked);
-CommandTask perf(const Context& context, const Perf& asked);
 
 /// A sequence of numbers, or of ids, with commas between.
 template <class Range>

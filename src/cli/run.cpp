@@ -22,87 +22,42 @@
 
 namespace moldau::cli {
 
+/// A header declares run_command() with an Environment for each command that needs no brokers.
+template <class Asked>
+concept Offline = requires(Environment& environment, const Asked& asked) { run_command(environment, asked); };
+
+/// Every other type of `Command` has a run_command() in its own file. The linker names the type if that is missing.
+template <class Asked>
+CommandTask start_command(const Context& context, const Asked& asked) {
+    if constexpr (std::is_same_v<Asked, SecurityCommand>) {
+        return std::visit([&](const auto& each) { return start_command(context, each); }, asked);
+    } else if constexpr (Offline<Asked> || std::is_same_v<Asked, SchemaCommand> || std::is_same_v<Asked, SandboxRun> ||
+                         std::is_same_v<Asked, SandboxControl>) {
+        MOLDAU_ASSERT(!"this command has no session");
+    } else {
+        CommandTask run_command(const Context&, const Asked&);
+        return run_command(context, asked);
+    }
+}
+
+CommandTask run_command(const Context& context, const RemoteCommand& asked) {
+    if (asked.verb == RemoteCommand::Verb::forget) return remote_forget(context, asked);
+    return asked.verb == RemoteCommand::Verb::restore ? remote_restore(context, asked) : remote_orphans(context, asked);
+}
+
 namespace {
 
-template <class... Functions>
-struct Overloaded : Functions... {
-    using Functions::operator()...;
-};
-
 CommandTask begin(const Context& context, const Command& command) {
-    return std::visit(Overloaded{
-                          [&](const TopicCreate& asked) { return topic_create(context, asked); },
-                          [&](const TopicList& asked) { return topic_list(context, asked); },
-                          [&](const TopicDescribe& asked) { return topic_describe(context, asked); },
-                          [&](const TopicAlter& asked) { return topic_alter(context, asked); },
-                          [&](const TopicDelete& asked) { return topic_delete(context, asked); },
-                          [&](const TopicOffsets& asked) { return topic_offsets(context, asked); },
-                          [&](const TopicSizes& asked) { return topic_sizes(context, asked); },
-                          [&](const TopicTrim& asked) { return topic_trim(context, asked); },
-                          [&](const ConfigDescribe& asked) { return config_describe(context, asked); },
-                          [&](const ConfigAlter& asked) { return config_alter(context, asked); },
-                          [&](const ClusterId& asked) { return cluster_id(context, asked); },
-                          [&](const ClusterDescribe& asked) { return cluster_describe(context, asked); },
-                          [&](const ClusterHealth& asked) { return cluster_health(context, asked); },
-                          [&](const ClusterQuorum& asked) { return cluster_quorum(context, asked); },
-                          [&](const AddController& asked) { return cluster_add_controller(context, asked); },
-                          [&](const RemoveController& asked) { return cluster_remove_controller(context, asked); },
-                          [&](const UnregisterBroker& asked) { return cluster_unregister(context, asked); },
-                          [&](const ClusterFeatures& asked) { return cluster_features(context, asked); },
-                          [&](const UpgradeFeatures& asked) { return upgrade_features(context, asked); },
-                          [&](const ClientList& asked) { return client_list(context, asked); },
-                          [&](const GroupList& asked) { return group_list(context, asked); },
-                          [&](const GroupDescribe& asked) { return group_describe(context, asked); },
-                          [&](const GroupReset& asked) { return group_reset(context, asked); },
-                          [&](const GroupDelete& asked) { return group_delete(context, asked); },
-                          [&](const GroupDeleteOffsets& asked) { return group_delete_offsets(context, asked); },
-                          [&](const GroupRedrive& asked) { return group_redrive(context, asked); },
-                          [&](const TransactionList& asked) { return txn_list(context, asked); },
-                          [&](const TransactionDescribe& asked) { return txn_describe(context, asked); },
-                          [&](const TransactionProducers& asked) { return txn_describe_producers(context, asked); },
-                          [&](const TransactionFindHanging& asked) { return txn_find_hanging(context, asked); },
-                          [&](const TransactionAbort& asked) { return txn_abort(context, asked); },
-                          [&](const TransactionFence& asked) { return txn_fence(context, asked); },
-                          [&](const Produce& asked) { return produce(context, asked); },
-                          [&](const Consume& asked) { return consume(context, asked); },
-                          [&](const Perf& asked) { return perf(context, asked); },
-                          [&](const ClusterApiVersions& asked) { return cluster_api_versions(context, asked); },
-                          [&](const ToolCommand& asked) { return tool_command(context, asked); },
-                          [&](const MoveCommand& asked) { return move_command(context, asked); },
-                          [&](const MigrateCheck& asked) { return migrate_check(context, asked); },
-                          [&](const MigrateStatus& asked) { return migrate_status(context, asked); },
-                          [&](const Apply& asked) { return apply_declaration(context, asked); },
-                          [&](const MirrorCommand& asked) { return mirror_command(context, asked); },
-                          [&](const RemoteCommand& asked) {
-                              if (asked.verb == RemoteCommand::Verb::forget) return remote_forget(context, asked);
-                              return asked.verb == RemoteCommand::Verb::restore ? remote_restore(context, asked)
-                                                                                : remote_orphans(context, asked);
-                          },
-                          [&](const RuleCommand& asked) { return rule_command(context, asked); },
-                          [&](const TableCommand& asked) { return table_command(context, asked); },
-                          [&](const Export&) { return export_state(context); },
-                          [&](const SecurityCommand& asked) {
-                              return std::visit([&](const auto& each) { return run_command(context, each); }, asked);
-                          },
-                          [](const auto&) -> CommandTask { MOLDAU_ASSERT(!"an offline command is not for a session"); },
-                      },
-                      command);
+    return std::visit([&](const auto& asked) { return start_command(context, asked); }, command);
 }
 
 /// Nothing when the command needs brokers.
 std::optional<ExitCode> execute_offline(const Command& command, Environment& environment) {
-    if (std::holds_alternative<StorageRandomUuid>(command)) return storage_random_uuid(environment);
-    if (const auto* asked = std::get_if<LogDump>(&command)) return log_dump(environment, *asked);
-    if (const auto* asked = std::get_if<StorageInfo>(&command)) return storage_info(environment, *asked);
-    if (const auto* asked = std::get_if<StorageTails>(&command)) return storage_tails(environment, *asked);
-    if (const auto* asked = std::get_if<StorageDeclare>(&command)) return storage_declare(environment, *asked);
-    if (const auto* asked = std::get_if<StorageCheck>(&command)) return storage_check(environment, *asked);
-    if (const auto* asked = std::get_if<StorageRepair>(&command)) return storage_repair(environment, *asked);
-    if (const auto* asked = std::get_if<StorageFormat>(&command)) return storage_format(environment, *asked);
-    if (const auto* asked = std::get_if<ContainerSetup>(&command)) return container_setup(environment, *asked);
-    if (const auto* asked = std::get_if<SecurityInit>(&command)) return security_init(environment, *asked);
-    if (const auto* asked = std::get_if<SecurityRenew>(&command)) return security_renew(environment, *asked);
-    return std::nullopt;
+    const auto try_offline = [&](const auto& asked) -> std::optional<ExitCode> {
+        if constexpr (Offline<decltype(asked)>) return run_command(environment, asked);
+        return std::nullopt;
+    };
+    return std::visit(try_offline, command);
 }
 
 CommandTask execute_over_network(const Plan& plan, OnlineWorld& world, const ClientSecurity& security) {

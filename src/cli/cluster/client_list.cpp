@@ -40,7 +40,7 @@ std::string clients_table(const std::vector<ConnectedClient>& clients) {
 
 }  // namespace
 
-CommandTask client_list(const Context& context, const ClientList& /*asked*/) {
+CommandTask run_command(const Context& context, const ClientList& /*asked*/) {
     const Outcome<ConnectedClients> found = co_await fetch_clients(context.session);
     if (!found) co_return context.report(found.error());
     Json json;

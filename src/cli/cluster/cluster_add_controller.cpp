@@ -9,7 +9,7 @@ namespace moldau::cli {
 
 using protocol::Text;
 
-CommandTask cluster_add_controller(const Context& context, const AddController& asked) {
+CommandTask run_command(const Context& context, const AddController& asked) {
     const NewController& controller = asked.controller;
     protocol::AddRaftVoterRequest request;
     request.cluster_id = Text::borrow(controller.cluster_id);

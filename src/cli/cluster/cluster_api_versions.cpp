@@ -41,7 +41,7 @@ void write_api_versions(Json& json, NodeId id, const ApiRanges& ranges) {
 
 }  // namespace
 
-CommandTask cluster_api_versions(const Context& context, const ClusterApiVersions&) {
+CommandTask run_command(const Context& context, const ClusterApiVersions&) {
     Session& session = context.session;
     if (Outcome<> known = co_await session.refresh(std::vector<std::string>()); !known)
         co_return context.report(known.error());

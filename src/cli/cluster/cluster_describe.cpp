@@ -88,7 +88,7 @@ std::string json_of(const RegisteredBrokers& brokers, const std::optional<Quorum
 
 }  // namespace
 
-CommandTask cluster_describe(const Context& context, const ClusterDescribe&) {
+CommandTask run_command(const Context& context, const ClusterDescribe&) {
     const auto brokers = co_await fetch_brokers(context.session);
     if (!brokers) co_return context.report(brokers.error());
     const std::optional<Quorum> quorum = co_await fetch_quorum_or_note(context);

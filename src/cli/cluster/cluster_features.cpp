@@ -6,7 +6,7 @@
 
 namespace moldau::cli {
 
-CommandTask cluster_features(const Context& context, const ClusterFeatures&) {
+CommandTask run_command(const Context& context, const ClusterFeatures&) {
     const auto features = co_await fetch_features(context.session);
     if (!features) co_return context.report(features.error());
     Table table({{"FEATURE"}, {"FINALIZED", Align::right}, {"SUPPORTED", Align::right}});

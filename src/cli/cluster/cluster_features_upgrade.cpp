@@ -6,7 +6,7 @@
 
 namespace moldau::cli {
 
-CommandTask upgrade_features(const Context& context, const UpgradeFeatures& asked) {
+CommandTask run_command(const Context& context, const UpgradeFeatures& asked) {
     using protocol::ErrorCode;
     protocol::UpdateFeaturesRequest request;
     request.validate_only = asked.dry_run;

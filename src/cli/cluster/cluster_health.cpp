@@ -83,7 +83,7 @@ std::string json_of(const ClusterState& state, const std::vector<Problem>& probl
 
 }  // namespace
 
-CommandTask cluster_health(const Context& context, const ClusterHealth& asked) {
+CommandTask run_command(const Context& context, const ClusterHealth& asked) {
     constexpr runtime::Duration check_interval = std::chrono::seconds(1);
     runtime::Shard& shard = context.session.shard();
     const runtime::TimePoint deadline = runtime::after(shard.now(), asked.wait.value_or(runtime::Duration(0)));

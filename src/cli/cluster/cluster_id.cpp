@@ -4,7 +4,7 @@
 
 namespace moldau::cli {
 
-CommandTask cluster_id(const Context& context, const ClusterId&) {
+CommandTask run_command(const Context& context, const ClusterId&) {
     if (Outcome<> known = co_await context.session.refresh(std::vector<std::string>()); !known)
         co_return context.report(known.error());
     const std::string& id = context.session.cluster().id;

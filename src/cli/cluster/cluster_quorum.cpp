@@ -29,7 +29,7 @@ std::string report_of(const Quorum& quorum) {
 
 }  // namespace
 
-CommandTask cluster_quorum(const Context& context, const ClusterQuorum&) {
+CommandTask run_command(const Context& context, const ClusterQuorum&) {
     const auto quorum = co_await fetch_quorum(context.session);
     if (!quorum) co_return context.report(quorum.error());
     if (context.json()) {

@@ -32,7 +32,7 @@ runtime::Task<Outcome<>> unregister(Session& session, NodeId node) {
 
 }  // namespace
 
-CommandTask cluster_remove_controller(const Context& context, const RemoveController& asked) {
+CommandTask run_command(const Context& context, const RemoveController& asked) {
     std::optional<DirectoryId> directory = asked.directory_id;
     if (!directory) {
         const auto found = co_await find_directory(context.session, asked.node);

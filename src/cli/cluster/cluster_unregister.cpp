@@ -21,7 +21,7 @@ runtime::Task<Outcome<std::size_t>> count_replicas(Session& session, NodeId brok
 
 }  // namespace
 
-CommandTask cluster_unregister(const Context& context, const UnregisterBroker& asked) {
+CommandTask run_command(const Context& context, const UnregisterBroker& asked) {
     // Only a broker is sure to know which brokers run.
     if (const Outcome<> at_broker = require_broker(context.session); !at_broker)
         co_return context.report(at_broker.error());

@@ -35,7 +35,7 @@ runtime::Task<void> check_dead_letter_topic(const Context& context, const std::s
 
 }  // namespace
 
-CommandTask config_alter(const Context& context, const ConfigAlter& asked) {
+CommandTask run_command(const Context& context, const ConfigAlter& asked) {
     const auto doubtful = co_await find_doubtful_keys(context.session, asked);
     if (!doubtful) co_return context.report(doubtful.error());
     const Outcome<> checked = co_await check_table_release(context.session, asked.entity, asked.add, asked.remove);

@@ -9,6 +9,8 @@
 
 namespace moldau::cli {
 
+CommandTask run_command(const Context& context, const ConfigDescribe& asked);
+
 namespace {
 
 /// DescribeConfigs says what Kafka says. That some of it can still not be altered is known here: by the rules for
@@ -36,14 +38,14 @@ CommandTask describe_all_entities(const Context& context, ConfigDescribe asked) 
     ExitCode code = ExitCode::ok;
     for (const std::string& name : names) {
         asked.entity.name = name;
-        code = first_failure(code, co_await config_describe(context, asked));
+        code = first_failure(code, co_await run_command(context, asked));
     }
     co_return code;
 }
 
 }  // namespace
 
-CommandTask config_describe(const Context& context, const ConfigDescribe& asked) {
+CommandTask run_command(const Context& context, const ConfigDescribe& asked) {
     if (asked.is_of_all_entities) co_return co_await describe_all_entities(context, asked);
     const bool of_broker = asked.entity.kind == ConfigEntity::Kind::broker;
     // All of a broker's: they show whose it is.

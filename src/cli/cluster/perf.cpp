@@ -181,7 +181,7 @@ class Measurement {
 
 }  // namespace
 
-CommandTask perf(const Context& context, const Perf& asked) {
+CommandTask run_command(const Context& context, const Perf& asked) {
     Measurement measurement(context, asked);
     const Outcome<> done = co_await measurement.run();
     co_return done ? ExitCode::ok : context.report(done.error());

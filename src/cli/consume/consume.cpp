@@ -188,7 +188,7 @@ CommandTask consume_in_group(const Context& context, const Consume& asked, Print
 
 }  // namespace
 
-CommandTask consume(const Context& context, const Consume& asked) {
+CommandTask run_command(const Context& context, const Consume& asked) {
     Result<RecordFormat> format = format_of(asked);
     if (!format) co_return context.report({FailureKind::invalid, format.error().message});
     std::optional<SchemaDecoder> decoder;

@@ -115,12 +115,12 @@ Outcome<ExitCode> set_up(Environment& environment, const ContainerSetup& asked) 
         environment.terminal().write_error(
             "moldau: this controller joins an existing quorum. For a new cluster, give all controllers "
             "KAFKA_CONTROLLER_QUORUM_VOTERS or KAFKA_INITIAL_CONTROLLERS\n");
-    return storage_format(environment, format);
+    return run_command(environment, format);
 }
 
 }  // namespace
 
-ExitCode container_setup(Environment& environment, const ContainerSetup& asked) {
+ExitCode run_command(Environment& environment, const ContainerSetup& asked) {
     const Outcome<ExitCode> code = set_up(environment, asked);
     return code ? *code : report_failure(environment, code.error());
 }

@@ -103,7 +103,7 @@ Outcome<> read_files_to_apply(Environment& environment, Apply& asked) {
     return {};
 }
 
-CommandTask apply_declaration(const Context& context, const Apply& asked) {
+CommandTask run_command(const Context& context, const Apply& asked) {
     declared::Declaration declaration = *asked.declaration;
     for (const std::string& note : declaration.notes) context.note("moldau: {}", note);
     const declared::PasswordCheck has_password = std::bind_front(can_log_in, std::cref(context));
@@ -150,7 +150,7 @@ CommandTask apply_declaration(const Context& context, const Apply& asked) {
     co_return ExitCode::ok;
 }
 
-CommandTask export_state(const Context& context) {
+CommandTask run_command(const Context& context, const Export& /*asked*/) {
     Outcome<declared::ClusterState> state = co_await declared::fetch_whole_state(context.session);
     if (!state) co_return context.report(state.error());
     std::vector<std::string> notes;

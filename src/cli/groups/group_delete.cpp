@@ -5,7 +5,7 @@
 
 namespace moldau::cli {
 
-CommandTask group_delete(const Context& context, const GroupDelete& asked) {
+CommandTask run_command(const Context& context, const GroupDelete& asked) {
     GroupClient groups(context.session, context.notices());
     std::vector<std::string> ids = asked.groups;
     if (asked.all_groups) {

@@ -57,7 +57,7 @@ Task<Outcome<PartitionErrors>> delete_of_any_group(GroupClient& groups, const Gr
 
 }  // namespace
 
-CommandTask group_delete_offsets(const Context& context, const GroupDeleteOffsets& asked) {
+CommandTask run_command(const Context& context, const GroupDeleteOffsets& asked) {
     GroupClient groups(context.session, context.notices());
     const auto deleted = co_await delete_of_any_group(groups, asked);
     if (!deleted) co_return context.report(deleted.error());

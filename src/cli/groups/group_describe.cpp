@@ -290,7 +290,7 @@ Task<Outcome<Described>> describe_one(Session& session, GroupClient& groups, std
 
 }  // namespace
 
-CommandTask group_describe(const Context& context, const GroupDescribe& asked) {
+CommandTask run_command(const Context& context, const GroupDescribe& asked) {
     GroupClient groups(context.session, context.notices());
     std::vector<std::string> ids = asked.groups;
     if (ids.empty()) {

@@ -6,7 +6,7 @@
 
 namespace moldau::cli {
 
-CommandTask group_list(const Context& context, const GroupList& asked) {
+CommandTask run_command(const Context& context, const GroupList& asked) {
     GroupClient groups(context.session, context.notices());
     const auto listed = co_await groups.list(asked.states, asked.types);
     if (!listed) co_return context.report(listed.error());

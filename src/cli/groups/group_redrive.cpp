@@ -180,7 +180,7 @@ void print_redriven(const Context& context, const GroupRedrive& asked,
 
 }  // namespace
 
-CommandTask group_redrive(const Context& context, const GroupRedrive& asked) {
+CommandTask run_command(const Context& context, const GroupRedrive& asked) {
     Redrive redrive(context, asked);
     const Outcome<> done = co_await redrive.run();
     co_await redrive.finish();

@@ -201,7 +201,7 @@ void print_plans(const Context& context, const GroupReset& asked, const std::vec
 
 }  // namespace
 
-CommandTask group_reset(const Context& context, const GroupReset& asked) {
+CommandTask run_command(const Context& context, const GroupReset& asked) {
     GroupClient groups(context.session, context.notices());
     auto plans = co_await find_groups(context, groups, asked);
     if (!plans) co_return context.report(plans.error());

@@ -97,7 +97,7 @@ std::variant<Plan, Finished> parse_tool_arguments(std::string_view tool, const W
     return std::move(*plan);
 }
 
-CommandTask tool_command(const Context& context, const ToolCommand& asked) {
+CommandTask run_command(const Context& context, const ToolCommand& asked) {
     const Outcome<> done = co_await std::visit([&context](const auto& each) { return run_tool(context, each); }, asked);
     co_return done ? ExitCode::ok : context.report(done.error());
 }

@@ -19,6 +19,4 @@ bool is_tool_name(std::string_view name);
 std::variant<Plan, Finished> parse_tool_arguments(std::string_view tool, const std::vector<std::string>& arguments,
                                                   const Variables& variables);
 
-CommandTask tool_command(const Context& context, const ToolCommand& asked);
-
 }  // namespace moldau::cli

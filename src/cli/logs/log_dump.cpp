@@ -38,7 +38,7 @@ Result<std::vector<std::string>> files_of(runtime::Disk& disk, const std::string
 
 }  // namespace
 
-ExitCode log_dump(Environment& environment, const LogDump& asked) {
+ExitCode run_command(Environment& environment, const LogDump& asked) {
     runtime::Disk& disk = environment.disk();
     DumpWriter writer(environment.terminal(), asked.output);
     ExitCode code = ExitCode::ok;

@@ -7,6 +7,6 @@
 
 namespace moldau::cli {
 
-ExitCode log_dump(Environment& environment, const LogDump& asked);
+ExitCode run_command(Environment& environment, const LogDump& asked);
 
 }  // namespace moldau::cli

@@ -91,7 +91,7 @@ Outcome<> check_node_files(Environment& environment, MigrateCheck& asked) {
     return {};
 }
 
-CommandTask migrate_check(const Context& context, const MigrateCheck& asked) {
+CommandTask run_command(const Context& context, const MigrateCheck& asked) {
     const Outcome<MigrationFacts> facts = co_await gather_facts(context);
     if (!facts) co_return context.report(facts.error());
     MigrationFindings findings = judge_migration(*facts);

@@ -119,7 +119,7 @@ std::string status_json(const NodeStatuses& nodes) {
 
 }  // namespace
 
-CommandTask migrate_status(const Context& context, const MigrateStatus& asked) {
+CommandTask run_command(const Context& context, const MigrateStatus& asked) {
     runtime::Shard& shard = context.session.shard();
     const runtime::TimePoint deadline = runtime::after(shard.now(), asked.wait.value_or(runtime::Duration(0)));
     while (true) {

@@ -42,7 +42,7 @@ Outcome<> read_source_config(MirrorCommand& asked) {
     return {};
 }
 
-CommandTask mirror_command(const Context& context, const MirrorCommand& asked) {
+CommandTask run_command(const Context& context, const MirrorCommand& asked) {
     const Outcome<> outcome = co_await run_mirror_command(context, asked);
     co_return outcome ? ExitCode::ok : context.report(outcome.error());
 }

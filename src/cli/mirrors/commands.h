@@ -11,8 +11,6 @@ namespace moldau::cli {
 /// Reads the file of --source-command-config.
 Outcome<> read_source_config(MirrorCommand& asked);
 
-CommandTask mirror_command(const Context& context, const MirrorCommand& asked);
-
 // Its parts. Each gets the overview that the command began with.
 
 using MirrorTask = runtime::Task<Outcome<>>;

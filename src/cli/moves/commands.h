@@ -27,6 +27,4 @@ MoveTask run_move_command(const Context& context, const ClusterBalance& asked);
 MoveTask run_move_command(const Context& context, const ClusterDecommission& asked);
 MoveTask run_move_command(const Context& context, const TopicReplication& asked);
 
-CommandTask move_command(const Context& context, const MoveCommand& asked);
-
 }  // namespace moldau::cli

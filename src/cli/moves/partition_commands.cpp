@@ -189,7 +189,7 @@ MoveTask run_move_command(const Context& context, const PartitionElect& asked) {
     co_return report_refusals(context, refusals, ErrorCode::election_not_needed);
 }
 
-CommandTask move_command(const Context& context, const MoveCommand& asked) {
+CommandTask run_command(const Context& context, const MoveCommand& asked) {
     const Outcome<> done =
         co_await std::visit([&context](const auto& each) { return run_move_command(context, each); }, asked);
     co_return done ? ExitCode::ok : context.report(done.error());

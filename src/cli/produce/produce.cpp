@@ -197,7 +197,7 @@ CommandTask produce_in_transactions(const Context& context, const Produce& asked
 
 }  // namespace
 
-CommandTask produce(const Context& context, const Produce& asked) {
+CommandTask run_command(const Context& context, const Produce& asked) {
     if (asked.key_schema || asked.value_schema)
         if (const Outcome<> checked = co_await check_registry_of_cluster(context); !checked)
             co_return context.report(checked.error());

@@ -54,7 +54,7 @@ Result<> SandboxNodes::start(SandboxNode& node) {
     const StorageFormat format = sandbox_format(asked_, state_, ids_, node.id);
     const auto format_and_run = [this, &format] {
         if (asked_.data_directory.empty()) posix::skip_syncs();
-        const ExitCode formatted = storage_format(*make_posix_environment(), format);
+        const ExitCode formatted = run_command(*make_posix_environment(), format);
         if (formatted != ExitCode::ok) return static_cast<int>(formatted);
         return posix::execute_program({posix::own_program(), "broker", "--config", format.config});
     };

@@ -37,24 +37,10 @@ std::string client_file(const std::vector<runtime::Endpoint>& bootstrap, metadat
 /// Returns the principals in super.users; none if the broker hides them.
 runtime::Task<std::vector<std::string>> fetch_super_users(Session& session);
 
-CommandTask run_command(const Context& context, const UserList& asked);
-CommandTask run_command(const Context& context, const UserSet& asked);
-CommandTask run_command(const Context& context, const UserDelete& asked);
-CommandTask run_command(const Context& context, const TokenList& asked);
-CommandTask run_command(const Context& context, const TokenExpire& asked);
-CommandTask run_command(const Context& context, const AclList& asked);
-CommandTask run_command(const Context& context, const AclChange& asked);
-CommandTask run_command(const Context& context, const AclClear& asked);
-CommandTask run_command(const Context& context, const AclExplain& asked);
-CommandTask run_command(const Context& context, const QuotaList& asked);
-CommandTask run_command(const Context& context, const QuotaChange& asked);
-/// Needs no open session.
-CommandTask run_command(const Context& context, const SecurityCheck& asked);
-
 /// Changes only the quotas that `change` names.
 runtime::Task<Outcome<>> change_quotas(Session& session, QuotaChange change);
 
-ExitCode security_init(Environment& environment, const SecurityInit& asked);
-ExitCode security_renew(Environment& environment, const SecurityRenew& asked);
+ExitCode run_command(Environment& environment, const SecurityInit& asked);
+ExitCode run_command(Environment& environment, const SecurityRenew& asked);
 
 }  // namespace moldau::cli

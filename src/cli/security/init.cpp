@@ -222,11 +222,11 @@ ExitCode print_outcome(Environment& environment, const Result<std::string>& repo
 
 }  // namespace
 
-ExitCode security_init(Environment& environment, const SecurityInit& asked) {
+ExitCode run_command(Environment& environment, const SecurityInit& asked) {
     return print_outcome(environment, write_cluster(environment, asked));
 }
 
-ExitCode security_renew(Environment& environment, const SecurityRenew& asked) {
+ExitCode run_command(Environment& environment, const SecurityRenew& asked) {
     return print_outcome(environment, renew_certificates(environment, asked));
 }
 

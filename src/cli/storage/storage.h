@@ -7,13 +7,13 @@
 
 namespace moldau::cli {
 
-ExitCode storage_random_uuid(Environment& environment);
-ExitCode storage_info(Environment& environment, const StorageInfo& asked);
-ExitCode storage_tails(Environment& environment, const StorageTails& asked);
-ExitCode storage_declare(Environment& environment, const StorageDeclare& asked);
-ExitCode storage_check(Environment& environment, const StorageCheck& asked);
-ExitCode storage_repair(Environment& environment, const StorageRepair& asked);
-ExitCode container_setup(Environment& environment, const ContainerSetup& asked);
-ExitCode storage_format(Environment& environment, const StorageFormat& asked);
+ExitCode run_command(Environment& environment, const StorageRandomUuid& asked);
+ExitCode run_command(Environment& environment, const StorageInfo& asked);
+ExitCode run_command(Environment& environment, const StorageTails& asked);
+ExitCode run_command(Environment& environment, const StorageDeclare& asked);
+ExitCode run_command(Environment& environment, const StorageCheck& asked);
+ExitCode run_command(Environment& environment, const StorageRepair& asked);
+ExitCode run_command(Environment& environment, const ContainerSetup& asked);
+ExitCode run_command(Environment& environment, const StorageFormat& asked);
 
 }  // namespace moldau::cli

@@ -29,7 +29,7 @@ std::string report_of(const Readiness& readiness, const std::string& config) {
 
 }  // namespace
 
-ExitCode storage_check(Environment& environment, const StorageCheck& asked) {
+ExitCode run_command(Environment& environment, const StorageCheck& asked) {
     const Outcome<NodeProperties> node = load_node_properties(environment, asked.config);
     if (!node) {
         environment.terminal().write_error(fmt::format("moldau: {}\n", node.error().message));

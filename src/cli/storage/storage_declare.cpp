@@ -20,7 +20,7 @@ Result<> create_marker(runtime::Disk& disk, const std::string& directory, std::s
 
 }  // namespace
 
-ExitCode storage_declare(Environment& environment, const StorageDeclare& asked) {
+ExitCode run_command(Environment& environment, const StorageDeclare& asked) {
     const Outcome<NodeProperties> node = load_node_properties(environment, asked.config);
     if (!node) return report_failure(environment, node.error());
     const bool is_restored = asked.statement == StorageDeclare::Statement::restored;

@@ -207,7 +207,7 @@ Outcome<> format(Environment& environment, const StorageFormat& asked) {
 
 }  // namespace
 
-ExitCode storage_format(Environment& environment, const StorageFormat& asked) {
+ExitCode run_command(Environment& environment, const StorageFormat& asked) {
     const Outcome<> formatted = format(environment, asked);
     if (formatted) return ExitCode::ok;
     environment.terminal().write_error(fmt::format("moldau: {}\n", formatted.error().message));

@@ -2,7 +2,7 @@
 
 namespace moldau::cli {
 
-ExitCode storage_random_uuid(Environment& environment) {
+ExitCode run_command(Environment& environment, const StorageRandomUuid& /*asked*/) {
     const std::string line = environment.random().uuid().to_string() + "\n";
     (void)environment.terminal().write_output(bytes_of(line));  // run() tells of a failure
     return ExitCode::ok;

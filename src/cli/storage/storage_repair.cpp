@@ -179,7 +179,7 @@ Result<std::vector<std::unique_ptr<runtime::DirectoryLock>>> lock_directories(ru
 
 }  // namespace
 
-ExitCode storage_repair(Environment& environment, const StorageRepair& asked) {
+ExitCode run_command(Environment& environment, const StorageRepair& asked) {
     const Outcome<NodeProperties> node = load_node_properties(environment, asked.config);
     if (!node) return report_failure(environment, node.error());
     log::set_sink([](log::Level, std::string_view) {}, log::Level::error);

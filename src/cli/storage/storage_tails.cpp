@@ -90,7 +90,7 @@ Result<> act_on_tails(Environment& environment, const std::vector<std::string>& 
 
 }  // namespace
 
-ExitCode storage_tails(Environment& environment, const StorageTails& asked) {
+ExitCode run_command(Environment& environment, const StorageTails& asked) {
     const Outcome<NodeProperties> node = load_node_properties(environment, asked.config);
     if (!node) return report_failure(environment, node.error());
     const Result<> done = act_on_tails(environment, node->log_dirs, asked);

@@ -81,7 +81,7 @@ runtime::Task<Outcome<ExitCode>> run_rule_command(const Context& context, const 
 
 }  // namespace
 
-CommandTask rule_command(const Context& context, const RuleCommand& asked) {
+CommandTask run_command(const Context& context, const RuleCommand& asked) {
     const Outcome<ExitCode> code = co_await run_rule_command(context, asked);
     co_return code ? *code : context.report(code.error());
 }

@@ -31,7 +31,7 @@ runtime::Task<Outcome<>> alter_one(Session& session, const TopicAlter& asked, st
 
 }  // namespace
 
-CommandTask topic_alter(const Context& context, const TopicAlter& asked) {
+CommandTask run_command(const Context& context, const TopicAlter& asked) {
     const auto names = co_await find_topics(context.session, asked.names, InternalTopics::excluded, Purpose::change);
     if (!names && asked.if_exists && names.error().code == FailureKind::not_found) co_return ExitCode::ok;
     if (!names) co_return context.report(names.error());

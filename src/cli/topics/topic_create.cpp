@@ -7,7 +7,7 @@ namespace moldau::cli {
 
 using protocol::ErrorCode;
 
-CommandTask topic_create(const Context& context, const TopicCreate& asked) {
+CommandTask run_command(const Context& context, const TopicCreate& asked) {
     std::vector<NewTopic> topics;
     for (const std::string& name : asked.names)
         topics.push_back({name, asked.partitions, asked.replication_factor, asked.configs, asked.assignment});

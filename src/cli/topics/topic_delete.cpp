@@ -70,7 +70,7 @@ CommandTask rehearse_deletion(const Context& context, const TopicDelete& asked, 
 
 }  // namespace
 
-CommandTask topic_delete(const Context& context, const TopicDelete& asked) {
+CommandTask run_command(const Context& context, const TopicDelete& asked) {
     const auto names = co_await find_doomed_topics(context, asked);
     if (names && names->empty()) {
         if (context.json()) context.print("[]\n");

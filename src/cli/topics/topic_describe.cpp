@@ -137,7 +137,7 @@ class Output {
 
 }  // namespace
 
-CommandTask topic_describe(const Context& context, const TopicDescribe& asked) {
+CommandTask run_command(const Context& context, const TopicDescribe& asked) {
     const auto names = co_await find_topics(context.session, asked.names, InternalTopics::included);
     if (!names && asked.if_exists && names.error().code == FailureKind::not_found) co_return ExitCode::ok;
     if (!names) co_return context.report(names.error());

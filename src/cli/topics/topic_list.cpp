@@ -7,7 +7,7 @@
 
 namespace moldau::cli {
 
-CommandTask topic_list(const Context& context, const TopicList& asked) {
+CommandTask run_command(const Context& context, const TopicList& asked) {
     if (Outcome<> known = co_await context.session.refresh(std::nullopt); !known)
         co_return context.report(known.error());
     const auto names = co_await find_topics(context.session, asked.names, InternalTopics::included);

@@ -47,7 +47,7 @@ Task<Outcome<TopicPartitionSet>> partitions_to_show(const Context& context, cons
 
 }  // namespace
 
-CommandTask topic_offsets(const Context& context, const TopicOffsets& asked) {
+CommandTask run_command(const Context& context, const TopicOffsets& asked) {
     auto partitions = co_await partitions_to_show(context, asked);
     if (!partitions) co_return context.report(partitions.error());
     ExitCode code = ExitCode::ok;

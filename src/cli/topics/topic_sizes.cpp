@@ -162,7 +162,7 @@ std::string json_of(const Replicas& replicas, const RemoteOverview& remote) {
 
 }  // namespace
 
-CommandTask topic_sizes(const Context& context, const TopicSizes& asked) {
+CommandTask run_command(const Context& context, const TopicSizes& asked) {
     const auto partitions = co_await find_partitions(
         context.session, asked.filters, asked.exclude_internal ? InternalTopics::excluded : InternalTopics::included);
     if (!partitions) co_return context.report(partitions.error());

@@ -117,7 +117,7 @@ void print_steps(const Context& context, const std::vector<TrimStep>& steps, boo
 
 }  // namespace
 
-CommandTask topic_trim(const Context& context, const TopicTrim& asked) {
+CommandTask run_command(const Context& context, const TopicTrim& asked) {
     Outage outage(context.world.shard);
     outage.on_notice(context.notices());
     auto steps = co_await find_steps(context, asked, outage);

@@ -77,7 +77,7 @@ Task<Outcome<>> abort_and_check(Session& session, TopicPartition partition, Mark
 
 }  // namespace
 
-CommandTask txn_abort(const Context& context, const TransactionAbort& asked) {
+CommandTask run_command(const Context& context, const TransactionAbort& asked) {
     const PartitionFilter filter{asked.topic, {{asked.partition, std::int64_t{asked.partition} + 1}}};
     const auto partitions = co_await find_partitions(context.session, {filter}, InternalTopics::included);
     if (!partitions) co_return context.report(partitions.error());

@@ -55,7 +55,7 @@ std::string transactions_json(const std::vector<TransactionInfo>& all, Timestamp
 
 }  // namespace
 
-CommandTask txn_describe(const Context& context, const TransactionDescribe& asked) {
+CommandTask run_command(const Context& context, const TransactionDescribe& asked) {
     TransactionClient transactions(context.session, context.notices());
     ExitCode code = ExitCode::ok;
     std::vector<TransactionInfo> all;

@@ -29,7 +29,7 @@ FlatList producers_list(const std::vector<PartitionProducer>& producers) {
 
 }  // namespace
 
-CommandTask txn_describe_producers(const Context& context, const TransactionProducers& asked) {
+CommandTask run_command(const Context& context, const TransactionProducers& asked) {
     const PartitionFilter filter{asked.topic, {{asked.partition, std::int64_t{asked.partition} + 1}}};
     auto partitions = co_await find_partitions(context.session, {filter}, InternalTopics::included);
     if (!partitions) co_return context.report(partitions.error());

@@ -5,7 +5,7 @@
 
 namespace moldau::cli {
 
-CommandTask txn_fence(const Context& context, const TransactionFence& asked) {
+CommandTask run_command(const Context& context, const TransactionFence& asked) {
     TransactionClient transactions(context.session, context.notices());
     ExitCode code = ExitCode::ok;
     Json json;

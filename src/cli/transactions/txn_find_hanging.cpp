@@ -68,7 +68,7 @@ FlatList hanging_list(const std::vector<OpenTransaction>& hanging, Timestamp now
 
 }  // namespace
 
-CommandTask txn_find_hanging(const Context& context, const TransactionFindHanging& asked) {
+CommandTask run_command(const Context& context, const TransactionFindHanging& asked) {
     const auto hanging = co_await find_hanging(context, asked);
     if (!hanging) co_return context.report(hanging.error());
     const Timestamp now = context.world.shard.clock().wall_time();

@@ -5,7 +5,7 @@
 
 namespace moldau::cli {
 
-CommandTask txn_list(const Context& context, const TransactionList& asked) {
+CommandTask run_command(const Context& context, const TransactionList& asked) {
     TransactionClient transactions(context.session, context.notices());
     const auto listed = co_await transactions.list(asked);
     if (!listed) co_return context.report(listed.error());
