@@ -18,6 +18,6 @@ endforeach()
 
 # Ninja starts units in this order. Those of cli are long, and must not be the last ones, while other cores idle.
 foreach(module IN ITEMS base parquet schema iceberg protocol metrics runtime http storage raft config security tls objects lake tiering metadata telemetry controller replication share coordinator
-        net service node monitor api posix client declared registry backup cli background mirror remote balance validation tables broker console app)
+        net node monitor api posix client declared registry backup cli background mirror remote balance validation tables broker console app)
   add_subdirectory(${module})
 endforeach()

@@ -12,7 +12,7 @@ namespace {
 constexpr runtime::Duration login_cache_time = std::chrono::seconds(5);
 constexpr std::size_t max_cached_logins = 4096;
 
-api::Operation acl_operation(service::Operation operation) {
+api::Operation acl_operation(http::Operation operation) {
     constexpr api::Operation operations[] = {api::Operation::describe, api::Operation::write, api::Operation::remove,
                                              api::Operation::alter_configs};
     return operations[static_cast<std::size_t>(operation)];
@@ -24,9 +24,9 @@ NodeUsers::NodeUsers(runtime::Shard& home, runtime::Shard& first, api::ApiServic
                      const api::Security& security, std::string listener)
     : home_(home), first_(first), services_(services), security_(security), listener_(std::move(listener)) {}
 
-Task<std::optional<service::Principal>> NodeUsers::log_in(http::Caller caller) {
+Task<std::optional<http::Principal>> NodeUsers::log_in(http::Caller caller) {
     const std::string host = caller.address.host;
-    if (security_.settings.find(listener_) == nullptr) co_return service::Principal{.host = host};
+    if (security_.settings.find(listener_) == nullptr) co_return http::Principal{.host = host};
     const std::string key = security::hash(
         security::Digest::sha256, fmt::format("{}\n{}\n{}", host, caller.authorization, caller.subject.value_or("")));
     if (const auto known = logins_.find(key); known != logins_.end() && home_.now() < known->second.expires_at)
@@ -36,12 +36,12 @@ Task<std::optional<service::Principal>> NodeUsers::log_in(http::Caller caller) {
     });
     if (!identity) co_return std::nullopt;
     if (logins_.size() >= max_cached_logins) logins_.clear();
-    const service::Principal principal{identity->principal, host, identity->mechanism, identity->groups};
+    const http::Principal principal{identity->principal, host, identity->mechanism, identity->groups};
     logins_[key] = {principal, home_.now() + login_cache_time};
     co_return principal;
 }
 
-std::shared_ptr<net::Peer> NodeUsers::peer_of(service::Principal principal) const {
+std::shared_ptr<net::Peer> NodeUsers::peer_of(http::Principal principal) const {
     auto peer = std::make_shared<net::Peer>();
     peer->listener = listener_;
     peer->address.host = std::move(principal.host);
@@ -50,8 +50,7 @@ std::shared_ptr<net::Peer> NodeUsers::peer_of(service::Principal principal) cons
     return peer;
 }
 
-Task<bool> NodeUsers::allows(service::Principal principal, service::Operation operation,
-                             std::optional<std::string> topic) {
+Task<bool> NodeUsers::allows(http::Principal principal, http::Operation operation, std::optional<std::string> topic) {
     if (!security_.settings.acls.is_enforced && !security_.audit.is_enabled()) co_return true;
     const auto peer = peer_of(std::move(principal));
     co_return co_await runtime::call_on(home_, first_, [&] {
@@ -61,7 +60,7 @@ Task<bool> NodeUsers::allows(service::Principal principal, service::Operation op
     });
 }
 
-Task<service::Users::TopicFilter> NodeUsers::visible_topics(service::Principal principal) {
+Task<http::Users::TopicFilter> NodeUsers::visible_topics(http::Principal principal) {
     if (!security_.settings.acls.is_enforced) co_return nullptr;
     const auto peer = peer_of(std::move(principal));
     TopicFilter filter = co_await runtime::call_on(home_, first_, [&] {

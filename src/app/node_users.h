@@ -5,28 +5,28 @@
 
 #include <moldau/api/api_service.h>
 #include <moldau/api/security.h>
-#include <moldau/service/users.h>
+#include <moldau/http/users.h>
 
 namespace moldau::app {
 
-class NodeUsers final : public service::Users {
+class NodeUsers final : public http::Users {
  public:
     /// `listener`: the Kafka listener whose rules apply.
     NodeUsers(runtime::Shard& home, runtime::Shard& first, api::ApiServices& services, const api::Security& security,
               std::string listener);
 
-    runtime::Task<std::optional<service::Principal>> log_in(http::Caller caller) override;
-    runtime::Task<bool> allows(service::Principal principal, service::Operation operation,
+    runtime::Task<std::optional<http::Principal>> log_in(http::Caller caller) override;
+    runtime::Task<bool> allows(http::Principal principal, http::Operation operation,
                                std::optional<std::string> topic) override;
-    runtime::Task<TopicFilter> visible_topics(service::Principal principal) override;
+    runtime::Task<TopicFilter> visible_topics(http::Principal principal) override;
 
  private:
     struct Login {
-        service::Principal principal;
+        http::Principal principal;
         runtime::TimePoint expires_at;
     };
 
-    std::shared_ptr<net::Peer> peer_of(service::Principal principal) const;
+    std::shared_ptr<net::Peer> peer_of(http::Principal principal) const;
 
     runtime::Shard& home_;
     runtime::Shard& first_;

@@ -30,8 +30,8 @@ constexpr posix::ShardsOptions service_thread{.count = 1, .slow_turn_limit = std
 struct Services::Running {
     posix::Shards thread{service_thread};
     std::optional<NodeUsers> users;
-    std::optional<service::Host> host;
-    std::unique_ptr<service::Service> service;
+    std::optional<http::Host> host;
+    std::unique_ptr<http::Service> service;
 };
 
 Services::Services(const BrokerOptions& options, NodeSecurity& security, broker::Broker& broker,
@@ -65,11 +65,11 @@ registry::Brokers Services::own_brokers() const {
     return {background::own_endpoint(options_.node), options_.node.broker_credentials};
 }
 
-service::KafkaListener Services::describe(const std::string& listener) const {
+http::KafkaListener Services::describe(const std::string& listener) const {
     const auto found = std::ranges::find(options_.listeners.all, listener, &ListenerOptions::name);
     MOLDAU_ASSERT(found != options_.listeners.all.end());
     const Endpoint advertised{found->advertised.host, found->advertised.port};
-    service::KafkaListener described{listener, advertised, security_.anonymous_tls_of(listener)};
+    http::KafkaListener described{listener, advertised, security_.anonymous_tls_of(listener)};
     if (const security::ListenerSecurity* settings = security_.for_services().settings.find(listener))
         for (const auto& [name, mechanism] : settings->mechanisms) described.mechanisms.push_back(name);
     return described;
@@ -77,7 +77,7 @@ service::KafkaListener Services::describe(const std::string& listener) const {
 
 Task<Result<>> Services::start() {
     registry::Registry* registry = nullptr;
-    const Make make_registry = [&](const service::Host& host) {
+    const Make make_registry = [&](const http::Host& host) {
         auto made = registry::make_registry(host, own_brokers());
         registry = made.get();
         return made;
@@ -85,7 +85,7 @@ Task<Result<>> Services::start() {
     const Result<> started =
         co_await start({"schema registry", registry_listener_key}, options_.registry, make_registry);
     if (!started) co_return started;
-    const Make make_console = [&](const service::Host& host) {
+    const Make make_console = [&](const http::Host& host) {
         return console::make_console(host,
                                      {.registry = registry,
                                       .is_read_only = options_.is_console_read_only,
@@ -104,9 +104,9 @@ Task<Result<>> Services::start(const Kind& kind, const ServiceOptions& options, 
     Running& running = *running_.emplace_back(std::make_unique<Running>());
     runtime::Shard& shard = running.thread[0];
     running.users.emplace(shard, first_, apis_, security_.for_services(), options.security);
-    running.host.emplace(service::Host{shard, transport_, options_.node.id, security_.tls_of(options.security),
-                                       options_.max_service_connections, describe(options.security), *running.users,
-                                       security_.for_services().workers, security_.browser_hosts_of(options.security)});
+    running.host.emplace(http::Host{shard, transport_, options_.node.id, security_.tls_of(options.security),
+                                    options_.max_service_connections, describe(options.security), *running.users,
+                                    security_.for_services().workers, security_.browser_hosts_of(options.security)});
     running.thread.start();
     Result<Endpoint> bound = co_await runtime::call_on(first_, shard, [&] {
         running.service = make(*running.host);

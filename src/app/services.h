@@ -6,8 +6,8 @@
 #include <vector>
 
 #include <moldau/broker/broker.h>
+#include <moldau/http/service.h>
 #include <moldau/posix/shards.h>
-#include <moldau/service/service.h>
 #include <moldau/validation/validation.h>
 
 #include "node_security.h"
@@ -35,11 +35,11 @@ class Services {
  private:
     struct Running;
     struct Kind;
-    using Make = std::function<std::unique_ptr<service::Service>(const service::Host&)>;
+    using Make = std::function<std::unique_ptr<http::Service>(const http::Host&)>;
 
     runtime::Task<Result<>> start(const Kind& kind, const ServiceOptions& options, Make make);
     registry::Brokers own_brokers() const;
-    service::KafkaListener describe(const std::string& listener) const;
+    http::KafkaListener describe(const std::string& listener) const;
 
     const BrokerOptions& options_;
     NodeSecurity& security_;

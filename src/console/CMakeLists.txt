@@ -49,6 +49,6 @@ moldau_module(console
     records/viewer.cpp
     responses.cpp
     single_sign_on.cpp
-  USES moldau::client moldau::http moldau::schema moldau::service moldau_re2
+  USES moldau::client moldau::http moldau::schema moldau_re2
   COLD "^(api/|history/|[a-z_]+\\.cpp)"
   PRECOMPILED client)

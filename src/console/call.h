@@ -20,7 +20,7 @@ struct Feeds {
 struct RegistryAccess {
     runtime::Shard& shard;
     registry::Registry* registry;  ///< null: it is off
-    service::Principal principal;
+    http::Principal principal;
 
     /// `target`: a path with its query.
     runtime::Task<http::Response> call(http::Method method, std::string target, std::string body = {}) const;

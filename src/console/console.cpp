@@ -16,7 +16,7 @@ using runtime::Task;
 
 constexpr std::size_t max_request_bytes = 4 << 20;
 
-http::ServerOptions server_options(const service::Host& host) {
+http::ServerOptions server_options(const http::Host& host) {
     return {.tls = host.tls,
             .max_connections = host.max_connections,
             .max_body_bytes = max_request_bytes,
@@ -37,9 +37,9 @@ Input input_of(const http::Request& request) {
     return is_json ? Input::of_json(request.body) : Input::of_mistake("the content type must be application/json");
 }
 
-class Console final : public service::Service {
+class Console final : public http::Service {
  public:
-    Console(const service::Host& host, Options options, registry::Brokers brokers)
+    Console(const http::Host& host, Options options, registry::Brokers brokers)
         : host_(host),
           options_(options),
           logins_(host_),
@@ -148,7 +148,7 @@ class Console final : public service::Service {
         }
     }
 
-    const service::Host host_;
+    const http::Host host_;
     const Options options_;
     Logins logins_;
     std::optional<SingleSignOn> sign_on_;
@@ -160,7 +160,7 @@ class Console final : public service::Service {
 
 }  // namespace
 
-std::unique_ptr<service::Service> make_console(const service::Host& host, Options options, registry::Brokers brokers) {
+std::unique_ptr<http::Service> make_console(const http::Host& host, Options options, registry::Brokers brokers) {
     return std::make_unique<Console>(host, options, std::move(brokers));
 }
 

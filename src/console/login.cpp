@@ -11,7 +11,7 @@ constexpr std::string_view rejection_words = "is rejected; check the user";
 
 }  // namespace
 
-Login::Login(const service::Host& host, std::shared_ptr<security::ClientMechanism> mechanism)
+Login::Login(const http::Host& host, std::shared_ptr<security::ClientMechanism> mechanism)
     : shard_(host.shard),
       bootstrap_(host.listener.endpoint),
       has_credentials_(mechanism != nullptr),

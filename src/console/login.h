@@ -8,7 +8,7 @@
 
 #include <moldau/client/net_connector.h>
 #include <moldau/client/session.h>
-#include <moldau/service/service.h>
+#include <moldau/http/service.h>
 
 namespace moldau::console {
 
@@ -22,7 +22,7 @@ class Login final : public client::Connector, public std::enable_shared_from_thi
     };
 
     /// `mechanism`: null on a listener without SASL.
-    Login(const service::Host& host, std::shared_ptr<security::ClientMechanism> mechanism);
+    Login(const http::Host& host, std::shared_ptr<security::ClientMechanism> mechanism);
 
     /// Ends the login if a broker rejects the credentials.
     runtime::Task<Result<std::shared_ptr<client::Connection>>> connect(runtime::Endpoint endpoint,
@@ -43,7 +43,7 @@ class Login final : public client::Connector, public std::enable_shared_from_thi
     void end();
     bool is_ended() const { return is_ended_; }
 
-    std::string principal = service::Principal().name;
+    std::string principal = http::Principal().name;
     std::vector<std::string> groups;
     std::optional<Timestamp> token_expires_at;  ///< after a single sign-on
 

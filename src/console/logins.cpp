@@ -25,7 +25,7 @@ SharedToken share_token(std::string text) {
     return token;
 }
 
-Logins::Logins(const service::Host& host)
+Logins::Logins(const http::Host& host)
     : host_(host), cookie_name_(fmt::format("moldau-{}-{}", host.node_id, host.listener.endpoint.port)) {
     if (!are_required()) anonymous_ = std::make_shared<Login>(host_, nullptr);
 }

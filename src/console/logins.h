@@ -18,7 +18,7 @@ SharedToken share_token(std::string text);
 
 class Logins {
  public:
-    explicit Logins(const service::Host& host);
+    explicit Logins(const http::Host& host);
 
     /// Returns false on a listener without SASL, where everybody is ANONYMOUS.
     bool are_required() const { return !host_.listener.mechanisms.empty(); }
@@ -65,7 +65,7 @@ class Logins {
     void schedule_sweep();
     void sweep();
 
-    const service::Host& host_;
+    const http::Host& host_;
     /// Browsers send a cookie to all ports of a host, which may run several nodes.
     std::string cookie_name_;
     std::shared_ptr<Login> anonymous_;

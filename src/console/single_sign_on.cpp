@@ -22,7 +22,7 @@ constexpr std::int64_t renewal_retry_ms = 10'000;
 
 }  // namespace
 
-SingleSignOn::SingleSignOn(const service::Host& host, Logins& logins, security::OpenIdClient& provider,
+SingleSignOn::SingleSignOn(const http::Host& host, Logins& logins, security::OpenIdClient& provider,
                            runtime::Workers& workers)
     : host_(host),
       logins_(logins),

@@ -13,8 +13,7 @@ namespace moldau::console {
 class SingleSignOn {
  public:
     /// `workers` wait for the provider.
-    SingleSignOn(const service::Host& host, Logins& logins, security::OpenIdClient& provider,
-                 runtime::Workers& workers);
+    SingleSignOn(const http::Host& host, Logins& logins, security::OpenIdClient& provider, runtime::Workers& workers);
 
     /// Responds with the provider's URL, and a cookie that ties the attempt to this browser.
     runtime::Task<http::Response> start(const http::Request& request, Input input);
@@ -44,7 +43,7 @@ class SingleSignOn {
     runtime::Task<void> run_renewals(runtime::Gate::Hold hold);
     runtime::Task<Result<>> renew(Renewal& renewal, Login& login);
 
-    const service::Host& host_;
+    const http::Host& host_;
     Logins& logins_;
     security::OpenIdClient& provider_;
     runtime::Workers& workers_;

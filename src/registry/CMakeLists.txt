@@ -22,6 +22,6 @@ moldau_module(registry
     rest/settings.cpp
     rest/subjects.cpp
     rest/unsupported.cpp
-  USES moldau::client moldau::schema moldau::security moldau::service
+  USES moldau::client moldau::schema moldau::security moldau::http
   COLD .
   PRECOMPILED client)

@@ -79,6 +79,14 @@ def problems_of(path, table):
             yield f"{number}: {module} may not include <{header}>"
 
 
+def unused_edges(files, table):
+    """Returns the (module, target) of each allowed edge between modules that no file uses."""
+    used = {(module_of(path), target) for path in files
+            for target in re.findall(r"(?m)^\s*#include\s*<moldau/(\w+)/", path.read_text())}
+    return [(module, target) for module, (targets, _) in table.items() for target in sorted(targets)
+            if (module, target) not in used]
+
+
 def documented_modules():
     """Returns (layer, module) for each row of the page's table. Only the first row of a layer names it."""
     section = (ROOT / ARCHITECTURE).read_text().partition("\n## Modules\n")[2].partition("\n## ")[0]
@@ -114,6 +122,8 @@ def main():
     found = [f"{p.relative_to(ROOT)}:{problem}" for p in files for problem in problems_of(p, table)]
     folders = {p.name for p in (ROOT / "src").iterdir() if p.is_dir()} - {"pch"}
     found += [f"{ARCHITECTURE}: {problem}" for problem in problems_of_layers(documented_modules(), table, folders)]
+    found += [f"include_edges.txt: no file of {module} includes {target}; remove that edge"
+              for module, target in unused_edges(files, table)]
     too_long = [f"{p.relative_to(ROOT)}: {n} lines; 800 are the most" for p in files
                 if (n := len(p.read_text().splitlines())) > 800]
     for line in found + too_long:

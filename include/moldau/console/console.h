@@ -4,9 +4,9 @@
 
 #include <memory>
 
+#include <moldau/http/service.h>
 #include <moldau/registry/registry.h>
 #include <moldau/security/openid.h>
-#include <moldau/service/service.h>
 
 namespace moldau::console {
 
@@ -19,6 +19,6 @@ struct Options {
 };
 
 /// `brokers` serve only the history of the charts. Requires: on `host.shard`.
-std::unique_ptr<service::Service> make_console(const service::Host& host, Options options, registry::Brokers brokers);
+std::unique_ptr<http::Service> make_console(const http::Host& host, Options options, registry::Brokers brokers);
 
 }  // namespace moldau::console

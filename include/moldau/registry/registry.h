@@ -3,17 +3,17 @@
 
 #include <memory>
 
+#include <moldau/http/service.h>
 #include <moldau/net/credentials.h>
-#include <moldau/service/service.h>
 
 namespace moldau::registry {
 
-class Registry : public service::Service {
+class Registry : public http::Service {
  public:
     /// Serves a request of the REST API in this process, with the rights of `principal`. Uses the request's method,
     /// path, query and body. The whole body of the response is in `body`. Requires: called on `home`, which may be any
     /// shard.
-    virtual runtime::Task<http::Response> call(runtime::Shard& home, service::Principal principal,
+    virtual runtime::Task<http::Response> call(runtime::Shard& home, http::Principal principal,
                                                http::Request request) = 0;
 };
 
@@ -24,6 +24,6 @@ struct Brokers {
 };
 
 /// Requires: on `host.shard`.
-std::unique_ptr<Registry> make_registry(const service::Host& host, Brokers brokers);
+std::unique_ptr<Registry> make_registry(const http::Host& host, Brokers brokers);
 
 }  // namespace moldau::registry

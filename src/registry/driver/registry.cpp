@@ -24,7 +24,7 @@ http::Response rejection_of(unsigned status, std::string message) {
 
 class HttpRegistry final : public Registry {
  public:
-    HttpRegistry(const service::Host& host, Brokers brokers)
+    HttpRegistry(const http::Host& host, Brokers brokers)
         : shard_(host.shard),
           users_(host.users),
           topic_(host.shard, host.transport, std::move(brokers)),
@@ -48,7 +48,7 @@ class HttpRegistry final : public Registry {
         co_await calls_.close();
     }
 
-    Task<http::Response> call(runtime::Shard& home, service::Principal principal, http::Request request) override {
+    Task<http::Response> call(runtime::Shard& home, http::Principal principal, http::Request request) override {
         co_return co_await runtime::run_on(home, shard_, [&] { return serve(principal, std::move(request)); });
     }
 
@@ -65,7 +65,7 @@ class HttpRegistry final : public Registry {
             response_of({Code::unknown_caller, "Unauthorized: log in as a user of the cluster, by Basic or Bearer."}));
     }
 
-    Task<http::Response> serve(const service::Principal& principal, http::Request request) {
+    Task<http::Response> serve(const http::Principal& principal, http::Request request) {
         const runtime::Gate::Hold hold = calls_.enter();
         if (!hold) co_return response_of({Code::no_leader, "This node is stopping."});
         http::Response response = co_await api_.serve(principal, std::move(request));
@@ -74,7 +74,7 @@ class HttpRegistry final : public Registry {
     }
 
     runtime::Shard& shard_;
-    service::Users& users_;
+    http::Users& users_;
     KafkaTopic topic_;
     Replica replica_{shard_, topic_};
     Api api_{replica_, users_};
@@ -108,7 +108,7 @@ void HttpRegistry::write_metrics(std::string& out) const {
 
 }  // namespace
 
-std::unique_ptr<Registry> make_registry(const service::Host& host, Brokers brokers) {
+std::unique_ptr<Registry> make_registry(const http::Host& host, Brokers brokers) {
     return std::make_unique<HttpRegistry>(host, std::move(brokers));
 }
 

@@ -54,14 +54,14 @@ http::Response response_of(const Problem& problem) {
     return {.status = problem.status(), .body = json.take(), .content_type = media_type};
 }
 
-Task<http::Response> Api::serve(const service::Principal& principal, http::Request request) {
+Task<http::Response> Api::serve(const http::Principal& principal, http::Request request) {
     Outcome<Change> change = co_await decide(principal, request);
     if (!change) co_return response_of(change.error());
     if (!change->records.empty()) log::info("schema registry: {} {}", principal.name, change->summary);
     co_return http::Response{.body = std::move(change->response), .content_type = media_type};
 }
 
-Task<Outcome<Change>> Api::decide(const service::Principal& principal, http::Request& request) {
+Task<Outcome<Change>> Api::decide(const http::Principal& principal, http::Request& request) {
     if (request.method == http::Method::get && request.path == "/v1/metadata/id") {
         if (!replica_.is_loaded()) MOLDAU_CO_CHECK(co_await replica_.catch_up());
         co_return describe_identity(replica_.identity());
@@ -69,7 +69,7 @@ Task<Outcome<Change>> Api::decide(const service::Principal& principal, http::Req
     MOLDAU_CO_TRY(match, match_route(request));
     const Route& route = *match.route;
     MOLDAU_CO_TRY(body, body_of(request));
-    const service::Users::TopicFilter filter = co_await users_.visible_topics(principal);
+    const http::Users::TopicFilter filter = co_await users_.visible_topics(principal);
     Call call{request, body, replica_.store(), replica_.schemas(), filter, match.context, ""};
 
     if (route.freshness == Freshness::known && replica_.is_loaded())
@@ -94,7 +94,7 @@ Task<Outcome<Change>> Api::decide(const service::Principal& principal, http::Req
     co_return co_await replica_.write([&] { return replica_.revision() == decided_at ? change : route.handle(call); });
 }
 
-Task<Outcome<Change>> Api::run(const service::Principal& principal, const Route& route, Call& call) {
+Task<Outcome<Change>> Api::run(const http::Principal& principal, const Route& route, Call& call) {
     call.subject = qualified_subject(call.request.parameter("subject"), call.context);
     if (route.follows_alias()) call.subject = resolve_alias(call.store, std::move(call.subject));
     // Protobuf's serializers look up or register each import, which has a subject of its own.
@@ -105,21 +105,21 @@ Task<Outcome<Change>> Api::run(const service::Principal& principal, const Route&
     co_return route.handle(call);
 }
 
-Task<Outcome<>> Api::authorize_options(const service::Principal& principal, const Route& route, const Call& call) {
+Task<Outcome<>> Api::authorize_options(const http::Principal& principal, const Route& route, const Call& call) {
     const bool is_registration = route.handler == handlers::register_version;
     // An import chooses ids, which all subjects of a context share.
     const bool is_import = is_registration ? number_of(call.body, "id") > 0
                                            : route.handler == handlers::put_mode &&
                                                  is_import_mode(string_of(call.body, "mode").value_or(""));
-    if (is_import && !co_await users_.allows(principal, service::Operation::alter_configs, std::nullopt))
+    if (is_import && !co_await users_.allows(principal, http::Operation::alter_configs, std::nullopt))
         co_return denied("AlterConfigs on the cluster, which an import needs");
     // Skipping the check of compatibility equals setting the level NONE.
     if (is_registration && call.flag("force")) co_return co_await authorize(principal, Need::alter_configs, call);
     co_return Outcome<>();
 }
 
-Task<Outcome<>> Api::authorize(const service::Principal& principal, Need need, const Call& call) {
-    using service::Operation;
+Task<Outcome<>> Api::authorize(const http::Principal& principal, Need need, const Call& call) {
+    using http::Operation;
     const std::string_view topic = topic_of_subject(call.subject);
     const bool is_read = need == Need::describe || need == Need::describe_version;
     if (need == Need::login || (is_read && (topic.empty() || call.may_read(call.subject)))) co_return Outcome<>();

@@ -9,21 +9,20 @@ namespace moldau::registry {
 
 class Api {
  public:
-    Api(Replica& replica, service::Users& users) : replica_(replica), users_(users) {}
+    Api(Replica& replica, http::Users& users) : replica_(replica), users_(users) {}
 
-    runtime::Task<http::Response> serve(const service::Principal& principal, http::Request request);
+    runtime::Task<http::Response> serve(const http::Principal& principal, http::Request request);
 
  private:
-    runtime::Task<Outcome<Change>> decide(const service::Principal& principal, http::Request& request);
+    runtime::Task<Outcome<Change>> decide(const http::Principal& principal, http::Request& request);
     /// Runs the handler on the present state, after the check of the rights.
-    runtime::Task<Outcome<Change>> run(const service::Principal& principal, const Route& route, Call& call);
-    runtime::Task<Outcome<>> authorize(const service::Principal& principal, Need need, const Call& call);
+    runtime::Task<Outcome<Change>> run(const http::Principal& principal, const Route& route, Call& call);
+    runtime::Task<Outcome<>> authorize(const http::Principal& principal, Need need, const Call& call);
     /// Checks the further rights that the request's parameters and fields need.
-    runtime::Task<Outcome<>> authorize_options(const service::Principal& principal, const Route& route,
-                                               const Call& call);
+    runtime::Task<Outcome<>> authorize_options(const http::Principal& principal, const Route& route, const Call& call);
 
     Replica& replica_;
-    service::Users& users_;
+    http::Users& users_;
 };
 
 http::Response response_of(const Problem& problem);

@@ -1,7 +1,7 @@
 #pragma once
 // A request as its handler sees it. Handlers are synchronous and change nothing: they return a Change.
 
-#include <moldau/service/users.h>
+#include <moldau/http/users.h>
 
 #include "core/schemas.h"
 #include "core/versions.h"
@@ -13,7 +13,7 @@ struct Call {
     const boost::json::object& body;  ///< empty unless the method is POST or PUT
     const Store& store;
     Schemas& schemas;
-    const service::Users::TopicFilter& is_visible_topic;
+    const http::Users::TopicFilter& is_visible_topic;
     std::string context;    ///< of a path that begins with /contexts/<name>; else empty
     std::string subject;    ///< of the path, qualified; for /config and /mode without one, the context
     Outcome<> may_write{};  ///< the denial of a further right, which the request needs only if it changes something

@@ -6,7 +6,7 @@ namespace moldau::registry {
 namespace {
 
 using http::Method;
-using service::Operation;
+using http::Operation;
 
 const std::string empty_record = avro_record("R");
 const std::string with_optional = avro_record("R", R"({"name":"a","type":"int","default":0})");

@@ -82,21 +82,21 @@ class MemoryTopic final : public Topic {
     bool is_closed_ = false;
 };
 
-class ListedRights final : public service::Users {
+class ListedRights final : public http::Users {
  public:
     /// By topic; "" is the cluster. Any right implies Describe. `nullopt`: ACLs are off.
-    std::optional<std::multimap<std::string, service::Operation, std::less<>>> rights;
+    std::optional<std::multimap<std::string, http::Operation, std::less<>>> rights;
 
-    runtime::Task<std::optional<service::Principal>> log_in(http::Caller /*caller*/) override {
-        co_return service::Principal{};
+    runtime::Task<std::optional<http::Principal>> log_in(http::Caller /*caller*/) override {
+        co_return http::Principal{};
     }
-    runtime::Task<bool> allows(service::Principal /*principal*/, service::Operation operation,
+    runtime::Task<bool> allows(http::Principal /*principal*/, http::Operation operation,
                                std::optional<std::string> topic) override {
         co_return !rights || std::ranges::any_of(*rights, [&](const auto& right) {
             return right.first == topic.value_or("") && right.second == operation;
         });
     }
-    runtime::Task<TopicFilter> visible_topics(service::Principal /*principal*/) override {
+    runtime::Task<TopicFilter> visible_topics(http::Principal /*principal*/) override {
         if (!rights) co_return nullptr;
         co_return [this](std::string_view topic) { return rights->contains(topic); };
     }
@@ -139,7 +139,7 @@ struct MemoryRegistry {
     runtime::Task<Reply> send(http::Method method, std::string target, std::string body = {}) {
         http::Request request{.method = method, .body = std::move(body)};
         request.set_target(target);
-        const service::Principal principal;
+        const http::Principal principal;
         http::Response response = co_await api.serve(principal, std::move(request));
         co_return Reply{response.status, std::move(response.body)};
     }

@@ -9,7 +9,7 @@
 
 #include <moldau/http/message.h>
 
-namespace moldau::service {
+namespace moldau::http {
 
 struct Principal {
     std::string name = "User:ANONYMOUS";
@@ -27,7 +27,7 @@ class Users {
     /// Identifies a caller by its certificate, by Basic for the users of PLAIN and SCRAM, or by a Bearer token. On a
     /// listener without logins every caller is ANONYMOUS. Returns `nullopt` if the login fails; the failure is logged,
     /// audited and delayed. A success is cached for a few seconds.
-    virtual runtime::Task<std::optional<Principal>> log_in(http::Caller caller) = 0;
+    virtual runtime::Task<std::optional<Principal>> log_in(Caller caller) = 0;
 
     /// Asks the ACLs about a topic, or without one about the cluster. A denial is logged and audited.
     virtual runtime::Task<bool> allows(Principal principal, Operation operation, std::optional<std::string> topic) = 0;
@@ -38,4 +38,4 @@ class Users {
     virtual runtime::Task<TopicFilter> visible_topics(Principal principal) = 0;
 };
 
-}  // namespace moldau::service
+}  // namespace moldau::http

@@ -8,11 +8,11 @@
 
 #include <moldau/base/ids.h>
 #include <moldau/http/server.h>
+#include <moldau/http/users.h>
 #include <moldau/runtime/tls.h>
 #include <moldau/runtime/workers.h>
-#include <moldau/service/users.h>
 
-namespace moldau::service {
+namespace moldau::http {
 
 /// A Kafka listener of this node, as a client without credentials of the node reaches it.
 struct KafkaListener {
@@ -27,12 +27,12 @@ struct Host {
     runtime::Shard& shard;  ///< the service's own
     runtime::Transport& transport;
     NodeId node_id;
-    std::shared_ptr<runtime::Tls> tls;   ///< for the HTTP listener; null: plain HTTP
-    std::size_t max_connections;         ///< of the HTTP listener
-    KafkaListener listener;              ///< whose TLS settings and users the service shares
-    Users& users;                        ///< of `listener`; on `shard`
-    runtime::Workers* workers;           ///< for logins at brokers; may be null
-    http::BrowserHosts browser_hosts{};  ///< for the HTTP listener
+    std::shared_ptr<runtime::Tls> tls;  ///< for the HTTP listener; null: plain HTTP
+    std::size_t max_connections;        ///< of the HTTP listener
+    KafkaListener listener;             ///< whose TLS settings and users the service shares
+    Users& users;                       ///< of `listener`; on `shard`
+    runtime::Workers* workers;          ///< for logins at brokers; may be null
+    BrowserHosts browser_hosts{};       ///< for the HTTP listener
 };
 
 class Service {
@@ -51,4 +51,4 @@ class Service {
     virtual void write_metrics(std::string& /*out*/) const {}
 };
 
-}  // namespace moldau::service
+}  // namespace moldau::http
