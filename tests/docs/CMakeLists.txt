@@ -5,6 +5,7 @@ moldau_precompiled(configuration_reference OFF)
 add_test(NAME docs.configuration
   COMMAND configuration_reference --check "${CMAKE_SOURCE_DIR}/docs/reference/configuration.md")
 add_test(NAME docs.settings COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/settings_test.py" -v)
+add_test(NAME docs.internals COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/internals_test.py" -v)
 add_test(NAME docs.links COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/links_test.py" -v)
 add_test(NAME docs.runbook COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/runbook_test.py" -v)
 add_test(NAME docs.figures COMMAND "${Python3_EXECUTABLE}" "${CMAKE_SOURCE_DIR}/tests/bench/figures.py" --check)

@@ -16,7 +16,8 @@ import moldau_broker
 
 DOCS = ROOT / "docs"
 FOLDERS = ["start", "concepts", "operating", "reference", "internals"]
-MAX_MANUAL_WORDS = 75_500
+MAX_MANUAL_WORDS = 61_500
+MAX_INTERNALS_WORDS = 18_000
 MAX_README_WORDS = 600
 SOURCE_FOLDERS = (".ci", ".github", "cmake", "config", "docker", "examples", "include", "packaging", "src", "tests")
 PATH = re.compile(r"(?<![\w/.}-])docs/[\w/-]+(?:\.(?:md|svg|png))?")
@@ -68,7 +69,9 @@ class ManualTest(unittest.TestCase):
 
     def test_manual_and_readme_keep_their_size(self) -> None:
         pages = [page for page in find_pages(DOCS) if page.parent.name != "adr"]
-        self.assertLessEqual(sum(map(count_words, pages)), MAX_MANUAL_WORDS)
+        internals = sum(count_words(page) for page in pages if DOCS / "internals" in page.parents)
+        self.assertLessEqual(sum(map(count_words, pages)) - internals, MAX_MANUAL_WORDS)
+        self.assertLessEqual(internals, MAX_INTERNALS_WORDS)
         self.assertLessEqual(count_words(ROOT / "README.md"), MAX_README_WORDS)
 
     def test_pages_in_messages_and_comments_exist(self) -> None:
