@@ -1,6 +1,7 @@
-# moldau_module(<name> SOURCES … USES <modules and libraries> [ASIO | PRECOMPILED <header>] [COLD <regex>] [APART …] [ALL_CHECKS])
+# moldau_module(<name> [SOURCES …] USES <modules and libraries> [ASIO | PRECOMPILED <header>] [COLD <regex>] [APART …] [ALL_CHECKS])
 #
 # One static library a module. Headers for other modules are in include/moldau/<name>/, private ones in src/<name>/.
+# SOURCES: by default all .cpp files in the module's folder and below.
 # ASIO: compiled with the precompiled header that holds Boost.Asio; pure modules get the standard library's alone.
 # PRECOMPILED: compiled with src/pch/<header>.h, which holds Boost.Asio and headers of the project.
 # COLD: the sources whose paths match are optimised less, which almost halves their compile time. Records must not pass them.
@@ -8,6 +9,9 @@
 # ALL_CHECKS: the module handles raw bytes, and gets the checks for undefined behaviour that Sanitizers.cmake omits.
 function(moldau_module name)
   cmake_parse_arguments(ARG "ASIO;ALL_CHECKS" "COLD;PRECOMPILED" "SOURCES;USES;APART" ${ARGN})
+  if(NOT DEFINED ARG_SOURCES)
+    file(GLOB_RECURSE ARG_SOURCES CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" *.cpp)
+  endif()
   set(hot ${ARG_SOURCES})
   set(cold "")
   if(DEFINED ARG_COLD)

@@ -1,1 +1,2 @@
-moldau_module(background SOURCES duty.cpp USES moldau::client moldau::node COLD . PRECOMPILED node)
+moldau_module(background
+  USES moldau::client moldau::node COLD . PRECOMPILED node)

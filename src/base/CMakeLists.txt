@@ -1,7 +1,4 @@
 moldau_module(base
-  SOURCES
-    assert.cpp base64.cpp content.cpp crc32c.cpp format.cpp ip_address.cpp json.cpp json_reader.cpp log.cpp nearest.cpp properties.cpp result.cpp text_encoding.cpp utc.cpp
-    utf8.cpp uuid.cpp varint.cpp
   USES fmt::fmt Boost::headers
   COLD json_reader
   ALL_CHECKS)

@@ -1,2 +1,2 @@
-moldau_module(http SOURCES connection.cpp foreign_sites.cpp message.cpp request_parser.cpp server.cpp
+moldau_module(http
   USES moldau::runtime COLD . ASIO)

@@ -1,1 +1,2 @@
-moldau_module(metrics SOURCES metric.cpp snapshot.cpp text_format.cpp USES moldau::protocol)
+moldau_module(metrics
+  USES moldau::protocol)

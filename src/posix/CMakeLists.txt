@@ -1,29 +1,2 @@
 moldau_module(posix
-  SOURCES
-    block_cache.cpp
-    child_processes.cpp
-    connector.cpp
-    console.cpp
-    control_socket.cpp
-    cpu_quota.cpp
-    descriptor.cpp
-    disk.cpp
-    environment.cpp
-    host_name.cpp
-    io_pool.cpp
-    limits.cpp
-    locked_directory.cpp
-    log_output.cpp
-    memory.cpp
-    posix_file.cpp
-    posix_random.cpp
-    posix_shard.cpp
-    posix_stream.cpp
-    shards.cpp
-    private_files.cpp
-    process_usage.cpp
-    signals.cpp
-    system_error.cpp
-    transport.cpp
-    workers.cpp
   USES moldau::runtime ASIO)

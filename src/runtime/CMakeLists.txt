@@ -1,1 +1,2 @@
-moldau_module(runtime SOURCES async.cpp disk.cpp random.cpp shard.cpp timer_queue.cpp USES moldau::base moldau::metrics ASIO)
+moldau_module(runtime
+  USES moldau::base moldau::metrics ASIO)

@@ -1,46 +1,4 @@
 moldau_module(schema
-  SOURCES
-    avro/avro_schema.cpp
-    avro/defaults.cpp
-    avro/parser.cpp
-    avro/printer.cpp
-    avro/resolution.cpp
-    avro/row_plan.cpp
-    avro/types.cpp
-    columns.cpp
-    comparison.cpp
-    context.cpp
-    findings.cpp
-    guess_format.cpp
-    json/compiler.cpp
-    json/inclusion.cpp
-    json/json_schema.cpp
-    json/locator.cpp
-    json/row_plan.cpp
-    json/rules.cpp
-    json/validator.cpp
-    json_tree.cpp
-    path.cpp
-    protobuf/builtin_imports.cpp
-    protobuf/evolution.cpp
-    protobuf/linker.cpp
-    protobuf/options.cpp
-    protobuf/printer.cpp
-    protobuf/protobuf_schema.cpp
-    protobuf/row_plan.cpp
-    protobuf/source.cpp
-    records/avro_decoder.cpp
-    records/avro_encoder.cpp
-    records/calendar.cpp
-    records/decimal.cpp
-    records/json_decoder.cpp
-    records/protobuf_decoder.cpp
-    records/protobuf_encoder.cpp
-    records/protobuf_records.cpp
-    records/row_builder.cpp
-    records/row_reader.cpp
-    schema.cpp
-    wire.cpp
   USES moldau::base moldau::parquet moldau_protobuf moldau_re2
   COLD "^(avro|json|protobuf)/|^[a-z_]+\\.cpp$"
   ALL_CHECKS)

@@ -1,2 +1,2 @@
-moldau_module(tls SOURCES context.cpp identities.cpp renewal.cpp stream.cpp
+moldau_module(tls
   USES moldau::runtime moldau::security OpenSSL::SSL ASIO ALL_CHECKS)
