@@ -288,7 +288,7 @@ Result<> LogLoader::check_follows(Segment& segment, Offset end, Offset next_base
         // Moldau's compaction leaves no gaps.
         if (!may_have_gaps() && log_.config_.cleanup_compact && (orphans_.contains(end) || segment.size_bytes() == 0))
             return refuse({Errc::corrupt, fmt::format("{}: the segment with the offsets {} to {} is missing or empty",
-                                                      log_.directory_, end, next_base - 1)});
+                                                      stored_.directory, end, next_base - 1)});
         if (log_.config_.cleanup_compact || gaps_are_noted_) return {};
         MOLDAU_TRY(sparse, segment.has_gaps(stored_.scratch));
         if (sparse) return {};

@@ -183,8 +183,6 @@ class ConfigView {
 
     /// The same node at another image, which must outlive the view.
     ConfigView at(const Image& image) const { return {image, node_, file_}; }
-    /// Another node, as if it had the same server.properties.
-    ConfigView of(NodeId node) const { return {image_, node, file_}; }
 
     BrokerConfig broker() const;
     TopicConfig topic(std::string_view name) const;

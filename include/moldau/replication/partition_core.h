@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <deque>
 #include <limits>
+#include <optional>
 
 #include <moldau/base/ids.h>
 
@@ -56,24 +57,26 @@ class PartitionCore {
     bool is_catching_up() const { return high_watermark_ < epoch_start_; }
 
     /// True while a barrier waits for the disk.
-    bool wants_flush() const { return !barriers_.empty(); }
+    bool wants_flush() const { return leading_ && !leading_->barriers.empty(); }
 
  private:
     struct Barrier {
         Offset first;
         Offset end;
     };
+    struct Leading {
+        Offset log_end;
+        Offset replicated_end;
+        std::deque<Barrier> barriers{};  ///< not durable yet, in order of offset
+    };
     void advance();
 
     bool flush_before_commit_;
-    bool leads_ = false;
+    std::optional<Leading> leading_;
     LeaderEpoch leader_epoch_ = no_leader_epoch;
     Offset epoch_start_{0};  ///< the log end when it became leader
-    Offset log_end_{0};
     Offset durable_end_{0};
-    Offset replicated_end_ = everywhere;
     Offset high_watermark_{0};
-    std::deque<Barrier> barriers_;  ///< not durable yet, in order of offset
 };
 
 }  // namespace moldau::replication
