@@ -38,7 +38,7 @@ class RepairTest(unittest.TestCase):
         self.assertIn("0 are damaged", repairs.repair(self.properties).stdout)
         self.node.start()
         self.assertEqual(self.records(), {offset: value for offset, value in before.items() if int(offset) not in lost})
-        self.site.write("t", ["next"])
+        self.site.write("t", ["key:next"], "-k", ":")
         self.assertGreater(int(list(self.records())[-1]), int(list(before)[-1]))
 
     def test_first_middle_and_last_segment(self):

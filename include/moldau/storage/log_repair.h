@@ -29,6 +29,7 @@ struct SegmentDamage {
     Offset end{0};    ///< exclusive
     std::string cause{};
     std::vector<LostEnd> lost_ends{};
+    ProducerId marker_of = no_producer_id;  ///< if the damaged bytes begin like a marker
 };
 
 struct DamagedSegment {

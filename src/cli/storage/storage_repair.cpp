@@ -149,7 +149,9 @@ class NodeRepair {
                 label, damage.end));
         if (damage.has_transactions)
             notes_.push_back(fmt::format(
-                "{} may lose the end of a transaction. After the start, run 'moldau txn find-hanging'.", label));
+                "{} may lose the end of a transaction. If 'moldau txn find-hanging' lists one after the start, it was "
+                "probably committed, so save its records with 'moldau consume' before you abort it.",
+                label));
     }
 
     runtime::Disk& disk_;

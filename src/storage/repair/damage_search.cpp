@@ -65,6 +65,9 @@ class SegmentSearch {
         constexpr std::size_t header_bytes = protocol::batch_layout::header_bytes;
         SegmentDamage damage{intact_.position, size_bytes_ - intact_.position, intact_.next, intact_.next};
         Bytes piece(search_bytes + header_bytes);
+        MOLDAU_TRY(first_bytes, file_.read_at(MutableBytes(piece).first(header_bytes), intact_.position));
+        const protocol::BatchView first(ByteView(piece).first(header_bytes));
+        if (first_bytes == header_bytes && first.is_control()) damage.marker_of = first.producer_id();
         for (std::uint64_t start = intact_.position + 1; start < size_bytes_; start += search_bytes) {
             MOLDAU_TRY(count, file_.read_at(piece, start));
             for (std::size_t at = 0; at < search_bytes && at + header_bytes <= count; ++at) {

@@ -77,7 +77,8 @@ Result<> LostEndSearch::decide(const LogOptions& options, LogDamage& damage) con
             return each.producer_id == id && each.first_offset <= offset && offset <= each.last_offset;
         });
     };
-    const auto needs_no_marker = [&](const LostEnd& end, Offset lost_end) {
+    const auto needs_no_marker = [&](const LostEnd& end, const SegmentDamage& lost) {
+        const Offset lost_end = lost.end;
         if (is_aborted_at(end.producer_id, end.first_offset)) return true;
         const auto [first, last] = next_markers_.equal_range(end.producer_id);
         const auto next = std::find_if(first, last, [&](const auto& each) { return each.second >= lost_end; });
@@ -86,14 +87,14 @@ Result<> LostEndSearch::decide(const LogOptions& options, LogDamage& damage) con
         const ProducerEntry* known = evidence.producers.find(end.producer_id);
         const bool is_open =
             known != nullptr && known->in_transaction() && known->current_txn_first_offset <= end.first_offset;
-        // Its coordinator will end it.
-        return is_open || evidence.snapshot_end < lost_end;
+        // Its coordinator will end it, if it is still open.
+        return evidence.snapshot_end < lost_end ? lost.marker_of != end.producer_id : is_open;
     };
     for (DamagedSegment& segment : damage.segments) {
         for (SegmentDamage& each : segment.damage) {
             for (LostEnd& end : each.lost_ends)
                 end.commits = !segment.is_missing || evidence.indexed_bases.contains(segment.base);
-            std::erase_if(each.lost_ends, [&](const LostEnd& end) { return needs_no_marker(end, each.end); });
+            std::erase_if(each.lost_ends, [&](const LostEnd& end) { return needs_no_marker(end, each); });
         }
     }
     return {};
