@@ -35,7 +35,8 @@ class FollowerTruncationTest : public PartitionManagerTest {
         publish();
     }
     void copy(int first, int end, int high_watermark, const TopicId& id = old_orders) {
-        ASSERT_TRUE(find(id)->append_fetched(batches(first, end), epoch, {Offset(high_watermark), Offset(first)}));
+        ASSERT_TRUE(
+            find(id)->copying.append_fetched(batches(first, end), epoch, {Offset(high_watermark), Offset(first)}));
         settle();
     }
     runtime::Task<void> run_truncation(TopicId id, int end) {
@@ -68,9 +69,9 @@ TEST_F(FollowerTruncationTest, UncommittedAndDeletedRecordsAreNotSaved) {
     follow();
     copy(0, 12, 8);
     truncate(8);
-    EXPECT_EQ(find(old_orders)->position().next, Offset(8));
+    EXPECT_EQ(find(old_orders)->copying.position().next, Offset(8));
     truncate(100);
-    EXPECT_EQ(find(old_orders)->position().log_start, Offset(100));
+    EXPECT_EQ(find(old_orders)->copying.position().log_start, Offset(100));
     EXPECT_TRUE(tails().empty());
 }
 
@@ -104,13 +105,13 @@ TEST_F(FollowerTruncationTest, WithoutRoomTheLogStaysUntilThereIsSome) {
     ASSERT_TRUE(directory->refresh_free_space());
     truncate(2);  // fails before
     EXPECT_EQ(failures, 2U);
-    EXPECT_TRUE(find(old_orders)->has_unsaved_tail());
-    EXPECT_EQ(find(old_orders)->position().next, Offset(12));
+    EXPECT_TRUE(find(old_orders)->copying.has_unsaved_tail());
+    EXPECT_EQ(find(old_orders)->copying.position().next, Offset(12));
     disk.capacity_bytes = UINT64_MAX;
     ASSERT_TRUE(directory->refresh_free_space());
     truncate(2);
-    EXPECT_FALSE(find(old_orders)->has_unsaved_tail());
-    EXPECT_EQ(find(old_orders)->position().next, Offset(2));
+    EXPECT_FALSE(find(old_orders)->copying.has_unsaved_tail());
+    EXPECT_EQ(find(old_orders)->copying.position().next, Offset(2));
     expect_tail(2, 12);
 }
 
@@ -166,8 +167,8 @@ TEST_F(FollowerTruncationTest, ManyTruncationsShareACheckpointAndSyncOffTheShard
     disk.after_rename = nullptr;
     EXPECT_EQ(writes, 2) << "one for the first, one for all that came meanwhile";
     for (const TopicId& id : ids) {
-        EXPECT_EQ(find(id)->position().next, Offset(2));
-        EXPECT_TRUE(find(id)->position().is_kept);
+        EXPECT_EQ(find(id)->copying.position().next, Offset(2));
+        EXPECT_TRUE(find(id)->copying.position().is_kept);
     }
 }
 
