@@ -13,7 +13,7 @@ namespace {
 using replication::Partition;
 using runtime::Task;
 
-/// Only topics with moldau.durability=memory wait for a flush here.
+/// Only topics with moldau.durability=page-cache wait for a flush here.
 constexpr runtime::Duration flush_poll_interval = std::chrono::milliseconds(2);
 
 constexpr runtime::Chore collecting_checkpoints{"collecting checkpoints", std::chrono::microseconds(3)};
