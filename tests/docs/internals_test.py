@@ -52,7 +52,9 @@ class InternalsTest(unittest.TestCase):
 
     def test_own_apis_fields_and_features_are_listed(self):
         page, code = read_page("private-protocol"), "\n".join(read_code())
-        self.assertEqual(set(re.findall(r"(?m)^\| (\d+) \| `(\w+)`", page)), set(re.findall(r"api (\d{5}) (\w+)", code)))
+        self.assertEqual(
+            set(re.findall(r"(?m)^\| (\d+) \| `(\w+)`", page)), set(re.findall(r"api (\d{5}) (\w+)", code))
+        )
         features = set(re.findall(r'(?:_feature|table_place_prefix) = "(moldau\.[\w.]+)"', code))
         self.assertEqual(set(re.findall(r"(?m)^\| `(moldau\.[\w.]+)`", page)), features)
         fields = set(re.findall(r"(?m)^ +(\w+) .* tag \d{5}\b", code))

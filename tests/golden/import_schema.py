@@ -142,7 +142,9 @@ def convert_message(message: Json, former: dict[Any, Row]) -> Iterator[str]:
 def convert(request: Json, response: Json, former_text: str) -> str:
     former = read_rows(former_text)
     lines = [*(former[("api",)].comments if former else [])]
-    lines.append(f"api {request['apiKey']} {request['name'].removesuffix('Request')} on {' '.join(request['listeners'])}")
+    lines.append(
+        f"api {request['apiKey']} {request['name'].removesuffix('Request')} on {' '.join(request['listeners'])}"
+    )
     for message in (request, response):
         lines += ["", *convert_message(message, former)]
     return "\n".join(lines) + "\n"
@@ -156,7 +158,9 @@ def read_definitions(directory: Path | None = None) -> dict[str, Json]:
         with zipfile.ZipFile(apache_kafka.jars() / f"kafka-clients-{apache_kafka.VERSION}.jar") as jar:
             texts = [jar.read(name) for name in jar.namelist() if re.fullmatch(r"common/message/\w+\.json", name)]
     # Comments may also follow a value.
-    uncommented = (re.sub(r'("(?:[^"\\\n]|\\.)*")|//.*', lambda m: m[1] or "", text.decode("utf-8-sig")) for text in texts)
+    uncommented = (
+        re.sub(r'("(?:[^"\\\n]|\\.)*")|//.*', lambda m: m[1] or "", text.decode("utf-8-sig")) for text in texts
+    )
     return {each["name"]: each for each in map(json.loads, uncommented)}
 
 

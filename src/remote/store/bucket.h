@@ -65,9 +65,9 @@ class Bucket {
     runtime::Task<Result<>> find_marker(runtime::Shard& home, TopicId owner, NodeId broker);
     runtime::Task<Result<>> write_marker(runtime::Shard& home, TopicId owner);
 
-    /// `key` lacks the prefix.
     /// Fails if the store has no backup of `owner`.
     runtime::Task<Result<>> find_backups(runtime::Shard& home, TopicId owner);
+    /// `key` lacks the prefix.
     runtime::Task<Result<>> write_pack(runtime::Shard& home, std::string key, ByteView bytes);
 
  private:
