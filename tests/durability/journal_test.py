@@ -97,7 +97,7 @@ class Journal(unittest.TestCase):
         self.cut_power()
         mark = self.segment.with_name("moldau.incomplete")
         for _ in range(2):
-            self.assert_offline(f"remove {mark}")
+            self.assert_offline(f"removes {mark}")
             self.broker.kill()
         mark.unlink()
         self.broker.start()
