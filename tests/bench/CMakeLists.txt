@@ -12,3 +12,6 @@ moldau_precompiled(moldau_bench_planner OFF)
 
 add_library(slow_store MODULE slow_store.cpp)
 target_link_libraries(slow_store PRIVATE moldau_options)
+
+add_executable(slow_volume slow_volume.cpp)
+target_link_libraries(slow_volume PRIVATE moldau_options)

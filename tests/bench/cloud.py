@@ -25,6 +25,7 @@ import processes
 import wire
 import work
 from capped_disk import capped_disk
+from cloud_volume import cloud_volume, rolls_beside
 from clusters import NODES, ClusterContestant
 from counts import counted
 from ext4_disk import Ext4Disk
@@ -66,6 +67,11 @@ def slow_syncs(_, rounds):
     for sync_ms in (1, 2):
         for name, node in nodes(rounds, sync_ms, sync_ms):
             yield name, rates(node, f"syncs of {sync_ms} ms", 250)
+
+
+def slow_rolls(stack, rounds):
+    """The steady loads of `./dev bench production` with syncs of 2 ms."""
+    return rolls_beside(imitated_syncs(2, 2), stack, rounds)
 
 
 def twelve_producers(stack, name, prefix=()):
@@ -164,5 +170,5 @@ def many_partitions(stack, rounds):
 
 
 if __name__ == "__main__":
-    disks = slow_syncs, slow_cluster, kafka, beside_bulk, capped_disk
+    disks = slow_syncs, slow_cluster, kafka, beside_bulk, slow_rolls, capped_disk, cloud_volume
     run_rows(__doc__, *disks, idle_connections, many_partitions)

@@ -5,6 +5,7 @@ import contextlib
 import itertools
 import mmap
 import os
+import pathlib
 import socket
 import statistics
 import time
@@ -13,6 +14,26 @@ import contestants
 
 FILES, PIECE_BYTES, BLOCK_BYTES = 4, 4 << 20, 4096
 JOURNAL_BYTES = 128 << 20
+
+
+class KernelThreads:
+    """Counts the processor time of the kernel's own threads from its creation on. They write dirty pages, for example."""
+
+    def __init__(self):
+        self._before = self._read()
+
+    def cpu_seconds(self):
+        return sum(ns - self._before.get(pid, 0) for pid, ns in self._read().items()) / 1e9
+
+    @staticmethod
+    def _read():
+        """They are the children of process 2. A container does not see them."""
+        times = {}
+        for process in pathlib.Path("/proc").glob("[0-9]*"):
+            with contextlib.suppress(OSError):
+                if (process / "stat").read_text().rsplit(")", 1)[1].split()[1] == "2":
+                    times[process.name] = int((process / "schedstat").read_text().split()[0])
+        return times
 
 
 def move_to(core):
@@ -62,19 +83,20 @@ def journaled_appends(directory, seconds, files, size):
 
     The time ends when the disk also has the files. The journal is overwritten in a circle, as the broker's is.
     """
-    pieces = [os.urandom(size) for _ in range(files)]
+    pieces, group = [os.urandom(size) for _ in range(files)], random_buffer(files * size)
     with contextlib.ExitStack() as stack:
-        journal, *logs = descriptors = [os.open(directory, os.O_WRONLY | os.O_TMPFILE) for _ in range(files + 1)]
+        flags = [os.O_DIRECT, *[0] * files]
+        journal, *logs = descriptors = [os.open(directory, os.O_WRONLY | os.O_TMPFILE | each) for each in flags]
         for descriptor in descriptors:
             stack.callback(os.close, descriptor)
         positions = range(0, JOURNAL_BYTES, files * size)
         for position in positions:
-            os.pwritev(journal, pieces, position)
+            os.pwrite(journal, group, position)
         os.sync()
         start, written = time.monotonic(), 0
         for position in itertools.cycle(positions):
             written += sum(map(os.write, logs, pieces))
-            os.pwritev(journal, pieces, position)
+            os.pwrite(journal, group, position)
             os.fdatasync(journal)
             if time.monotonic() - start > seconds:
                 break

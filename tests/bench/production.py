@@ -1,4 +1,4 @@
-"""The loads that production has: compressed batches of many producers, TLS, several groups, commits and Metadata.
+"""Runs the loads of production_loads.py.
 
 A bare client (`load/crowd_*.cpp`) shares all cores with the nodes, which have their default settings. A round ends when
 the disk has its data.
@@ -8,10 +8,10 @@ import contextlib
 import json
 import os
 import pathlib
+import resource
 import subprocess
 import time
-from collections.abc import Iterator
-from dataclasses import dataclass, field
+from collections.abc import Iterator, Sequence
 from typing import Any
 
 import contestants
@@ -21,48 +21,25 @@ import secured
 import work
 from cluster import Cluster, KafkaProgram, MoldauProgram
 from clusters import LIKE_KAFKA, SETTINGS
+from production_loads import LISTED_PARTITIONS, LISTED_TOPICS, LOADS, LOADS_OF_ONE_NODE, METADATA, RATE_UNITS, Load
 from table import PAGE_CACHE, Table
 
 ROWS = {"production": 1, "production-3": 3}  # the nodes of each
 SHARDS = "shards-"  # and a number: Moldau with this value of moldau.shards
-PARTITIONS, LISTED_TOPICS, LISTED_PARTITIONS = 48, 31, 100
-ROUND_S, WARM_ROUND_S = 3.0, 6.0
-SHARED_SETTINGS = {"offsets.topic.num.partitions": 50}  # as in Kafka
+WARM_ROUND_S = 6.0
+BYSTANDER_TOPIC = "bystander"
+# The first is Kafka's default. The second lets segments expire within a round.
+SHARED_SETTINGS = {"offsets.topic.num.partitions": 50, "log.retention.check.interval.ms": 1000}
 
-
-@dataclass(frozen=True)
-class Load:
-    """`unit` is that of the CPU: for a gigabyte before compression, a batch or a request."""
-
-    name: str
-    command: str
-    unit: str
-    options: dict[str, Any] = field(default_factory=dict)
-    has_tls: bool = False
-
-
-def medium_batches(name: str, codec: str) -> Load:
-    return Load(name, "crowd-produce", "s/GB", {"clients": 50, "batches": 4, "size": 16_384, "codec": codec})
-
-
-SMALL = {"clients": 60, "batches": 8, "size": 1024, "codec": "lz4"}
-FOLLOWED = {"clients": 16, "batches": 1, "size": 16_384, "codec": "lz4", "groups": 5}
-LOADS = (
-    medium_batches("uncompressed", "none"),
-    medium_batches("lz4", "lz4"),
-    medium_batches("gzip", "gzip"),
-    Load("small batches with TLS", "crowd-produce", "us/batch", SMALL, has_tls=True),
-    Load("five groups with TLS", "crowd-produce", "us/batch", FOLLOWED, has_tls=True),
-    Load("commits", "crowd-commit", "us/request", {"clients": 100}),
-    Load("Metadata", "crowd-metadata", "us/request", {"clients": 8, "listed": LISTED_TOPICS * LISTED_PARTITIONS}),
-)
-RATE_UNITS = {"s/GB": "MB/s", "us/batch": "batches/s", "us/request": "requests/s"}
+Figures = dict[tuple[str, str], float]  # by name and unit
 
 
 class Racer:
     """One node or three. Each has a second listener with TLS, which the brokers also use among themselves."""
 
-    def __init__(self, name: str, nodes: int, directory: pathlib.Path, authority: secured.Authority) -> None:
+    def __init__(
+        self, name: str, nodes: int, directory: pathlib.Path, authority: secured.Authority, prefix: Sequence[str] = ()
+    ) -> None:
         self.name, self.authority = name, authority
         binary = contestants.before if name == "before" else None
         program = KafkaProgram(("-Xmx1g", "-XX:+UseG1GC")) if name == "kafka" else MoldauProgram(binary)
@@ -78,7 +55,7 @@ class Racer:
             **({"moldau.shards": name.removeprefix(SHARDS)} if name.startswith(SHARDS) else {}),
         }
         parent = contestants.fresh(directory / name)
-        self.cluster = Cluster(nodes, overrides=settings, program=program, directory=parent)
+        self.cluster = Cluster(nodes, overrides=settings, program=program, directory=parent, prefix=prefix)
         ports = processes.free_ports(nodes)
         self.tls_bootstrap = ",".join(f"127.0.0.1:{port}" for port in ports)
         for node, port in zip(self.cluster.nodes, ports, strict=True):
@@ -110,17 +87,22 @@ class Racer:
                     self.create(f"listed-{number}", LISTED_PARTITIONS)
             yield
             return
-        self.create(work.TOPIC, PARTITIONS, **({"config": config} if config else {}))
+        config = f"{load.config} {config}".strip()
+        self.create(work.TOPIC, load.partitions, **({"config": config} if config else {}))
+        if load.bystander:
+            self.create(BYSTANDER_TOPIC, load.bystander.partitions)
         yield
         self.delete(work.TOPIC)
+        if load.bystander:
+            self.delete(BYSTANDER_TOPIC)
 
-    def start_clients(self, load: Load, seconds: float) -> subprocess.Popen[str]:
+    def start_clients(self, load: Load, seconds: float, topic: str = work.TOPIC) -> subprocess.Popen[str]:
         """Returns once all have connected. They begin at the end of their input."""
         is_listing = load.command == "crowd-metadata"
         options = {
             "brokers": self.tls_bootstrap if load.has_tls else self.cluster.bootstrap,
-            "topic": "listed-0" if is_listing else work.TOPIC,
-            "partitions": 1 if is_listing else PARTITIONS,
+            "topic": "listed-0" if is_listing else topic,
+            "partitions": 1 if is_listing else load.partitions,
             "ms": round(seconds * 1000),
             "gated": 1,
             **load.options,
@@ -134,60 +116,89 @@ class Racer:
         clients.stdout.readline()
         return clients
 
-    def run(self, load: Load, seconds: float, config: str = "", page_cache: Any = None) -> tuple[float, float]:
-        """Returns the CPU and the rate of one round, in the load's units."""
-        with self.topics_for(load, config), self.start_clients(load, seconds) as clients:
+    def run(self, load: Load, seconds: float, config: str = "", page_cache: Any = None) -> Figures:
+        with self.topics_for(load, config), contextlib.ExitStack() as stack:
+            parts = ((load, work.TOPIC), (load.bystander, BYSTANDER_TOPIC))
+            programs = [stack.enter_context(self.start_clients(part, seconds, topic)) for part, topic in parts if part]
             os.sync()
             if page_cache:
                 page_cache.fill()
-            cpu = self.cpu_seconds()
-            output, _ = clients.communicate(timeout=work.LOAD_TIMEOUT_S)
-            if clients.returncode != 0:
-                raise RuntimeError(f"{self.name}: the load '{load.name}' has failed")
-            cpu, ended = self.cpu_seconds() - cpu, time.monotonic()
+            cpu, kernel = self.cpu_seconds(), machine.KernelThreads()
+            done, *beside = run_to_end(programs)
+            ended = time.monotonic()
             os.sync()
-            done = json.loads(output)
             elapsed = done["seconds"] + time.monotonic() - ended
-        if load.unit == "s/GB":
-            return cpu / (done["bytes"] / 1e9), done["bytes"] / 1e6 / elapsed
-        return cpu * 1e6 / done["records"], done["records"] / elapsed
+            cpu = self.cpu_seconds() - cpu + kernel.cpu_seconds()
+        if load.unit in RATE_UNITS:
+            amount, scale = (done["bytes"] / 1e6, 1e3) if load.unit == "s/GB" else (done["records"], 1e6)
+            return {("CPU", load.unit): cpu * scale / amount, ("rate", RATE_UNITS[load.unit]): amount / elapsed}
+        figures: Figures = {("CPU", load.unit): cpu * 1000 / done["seconds"]}
+        for bystander in beside:
+            figures |= {("p99", "ms"): done["p99_us"] / 1000, ("p99 of the bystander", "ms"): bystander["p99_us"] / 1000}
+        return figures
 
-    def warm_up(self, loads: list[Load], is_quick: bool) -> None:
+    def warm_up(self, loads: Sequence[Load], is_quick: bool) -> None:
         seconds = 0.1 if is_quick else WARM_ROUND_S if self.name == "kafka" else 1
-        work.warm_up(self.name, lambda: [self.run(load, seconds)[0] for load in loads], is_quick)
+
+        def measure_costs() -> list[float]:
+            return [self.run(load, seconds)["CPU", load.unit] for load in loads]
+
+        if len(loads) == 1 and self.name == "kafka" and not is_quick:
+            work.repeat_until_flat(lambda: 1 / measure_costs()[0])
+        else:
+            work.warm_up(self.name, measure_costs, is_quick)
+
+
+def run_to_end(programs: list[subprocess.Popen[str]]) -> list[dict[str, float]]:
+    """Lets the waiting clients begin, and returns their reports."""
+    for program in programs:
+        assert program.stdin
+        program.stdin.close()
+    reports = []
+    for program in programs:
+        assert program.stdout
+        if program.wait(work.LOAD_TIMEOUT_S) != 0:
+            raise RuntimeError(f"the load has failed: {program.args!r}")
+        reports.append(json.load(program.stdout))
+    return reports
 
 
 def race(table: Table, load: Load, racers: list[Racer], rounds: int, seconds: float, page_cache: Any) -> None:
     """Kafka never waits for the disk, so only Moldau has further rounds with `page-cache`."""
-    results: dict[str, list[tuple[float, float]]] = {}
-    floors = []
+    results: dict[tuple[str, str], dict[str, list[tuple[float, None]]]] = {}
+
+    def add(contestant: str, figures: Figures) -> None:
+        for key, value in figures.items():
+            results.setdefault(key, {}).setdefault(contestant, []).append((value, None))
+
+    cluster = racers[0].cluster
     for _ in range(rounds):
-        if load is LOADS[0] and len(racers[0].cluster.nodes) == 1:
-            directory = racers[0].cluster.directory
-            floors.append((machine.journaled_appends(directory, seconds, PARTITIONS, load.options["size"]), None))
         for racer in racers:
-            results.setdefault(racer.name, []).append(racer.run(load, seconds, "", page_cache))
-            if load.command == "crowd-produce" and racer.name != "kafka":
-                results.setdefault(racer.name + PAGE_CACHE, []).append(racer.run(load, seconds, LIKE_KAFKA, page_cache))
-    prefix = f"{len(racers[0].cluster.nodes)} nodes: " if len(racers[0].cluster.nodes) > 1 else ""
-    for index, (what, unit) in enumerate((("CPU", load.unit), ("rate", RATE_UNITS[load.unit]))):
-        figures = {name: [(each[index], None) for each in done] for name, done in results.items()}
-        if floors and what == "rate":
-            figures["machine"] = floors
+            add(racer.name, racer.run(load, seconds, "", page_cache))
+            if load.is_bulk and racer.name not in ("kafka", "before"):
+                add(racer.name + PAGE_CACHE, racer.run(load, seconds, LIKE_KAFKA, page_cache))
+        if load is LOADS[0] and len(cluster.nodes) == 1:
+            floor = machine.journaled_appends(cluster.directory, seconds, load.partitions, load.options["size"])
+            add("machine", {("rate", RATE_UNITS[load.unit]): floor})
+    prefix = f"{len(cluster.nodes)} nodes: " if len(cluster.nodes) > 1 else ""
+    for (what, unit), figures in results.items():
         table.row(f"{prefix}{load.name}: {what}", unit, figures)
 
 
 def measure(
     table: Table, names: list[str], nodes: int, rounds: int, directory: pathlib.Path, page_cache: Any, is_quick: bool
 ) -> None:
-    """Metadata is answered by one node alone, so three nodes omit it."""
+    """Metadata comes last, because its topics stay."""
+    _, descriptors = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (descriptors, descriptors))
     authority = secured.Authority(contestants.fresh(directory))
-    loads = [load for load in LOADS if nodes == 1 or load.command != "crowd-metadata"]
     with contextlib.ExitStack() as stack:
         racers = [Racer(name, nodes, directory, authority) for name in names]
         for racer in racers:
             stack.callback(racer.cluster.close)
             racer.cluster.start()
-            racer.warm_up(loads, is_quick)
-        for load in loads:
-            race(table, load, racers, rounds, 0.1 if is_quick else ROUND_S, page_cache)
+        for loads in ((*LOADS, *LOADS_OF_ONE_NODE), (METADATA,)) if nodes == 1 else (LOADS,):
+            for racer in racers:
+                racer.warm_up(loads, is_quick)
+            for load in loads:
+                race(table, load, racers, rounds, 0.1 if is_quick else load.seconds, page_cache)

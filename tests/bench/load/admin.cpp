@@ -1,5 +1,7 @@
 // Topics are made and deleted.
 
+#include <sstream>
+
 #include <fmt/core.h>
 
 #include "common.h"
@@ -40,9 +42,9 @@ void create(const Options& options) {
     rd_kafka_NewTopic_t* topic = rd_kafka_NewTopic_new(
         options.text("topic", "bench").c_str(), static_cast<int>(options.number("partitions", 1)),
         static_cast<int>(options.number("replicas", 1)), nullptr, 0);
-    const std::string config = options.text("config", "");
-    if (const auto equals = config.find('='); equals != std::string::npos)
-        rd_kafka_NewTopic_set_config(topic, config.substr(0, equals).c_str(), config.substr(equals + 1).c_str());
+    std::istringstream configs(options.text("config", ""));
+    for (std::string name, value; std::getline(configs, name, '=') && std::getline(configs, value, ' ');)
+        rd_kafka_NewTopic_set_config(topic, name.c_str(), value.c_str());
     rd_kafka_CreateTopics(client.get(), &topic, 1, nullptr, queue.get());
     await_topic(queue.get(), created);
     rd_kafka_NewTopic_destroy(topic);

@@ -1,5 +1,8 @@
 // Transactional producers without a client library, for one broker. They send the requests that librdkafka sends.
+//
+// --producers N --count N (of each) or --ms N --aborts N (each Nth transaction is aborted)
 
+#include <atomic>
 #include <latch>
 #include <thread>
 
@@ -9,7 +12,7 @@
 #include <moldau/protocol/messages/find_coordinator.h>
 #include <moldau/protocol/messages/init_producer_id.h>
 
-#include "bare_client.h"
+#include "crowd.h"
 
 namespace moldau::bench {
 namespace {
@@ -32,10 +35,9 @@ class BareProducer {
         add_.v3_and_below_producer_id = end_.producer_id = producer.producer_id;
         add_.v3_and_below_producer_epoch = end_.producer_epoch = producer.producer_epoch;
         add_.v3_and_below_topics.push_back({protocol::Text(options.text("topic", "bench")), {partition_}});
-        end_.committed = true;
     }
 
-    void transact(std::string_view value) {
+    void transact(std::string_view value, bool commits) {
         call_coordinator(broker_, add_, [](const protocol::AddPartitionsToTxnResponse& response) {
             return response.results_by_topic_v3_and_below.at(0).results_by_partition.at(0).partition_error_code;
         });
@@ -49,6 +51,7 @@ class BareProducer {
         produce.transactional_id = end_.transactional_id;
         broker_.send(frame_of(produce));
         await_acknowledgement(broker_);
+        end_.committed = commits;
         call_coordinator(broker_, end_);
     }
 
@@ -64,24 +67,33 @@ class BareProducer {
 }  // namespace
 
 void transactions_prepared(const Options& options) {
-    const std::int64_t count = options.number("count", 100);
+    const std::chrono::milliseconds time(options.number("ms", 0));
+    const std::int64_t count = options.number("count", time.count() > 0 ? 0 : 100);
+    const std::int64_t aborts = options.number("aborts", 0);
     const std::int64_t size_bytes = options.number("size", 100);
     const std::int64_t producers = options.number("producers", 1);
     const std::string broker = find_leaders(options).front();
     const Payloads payloads(static_cast<std::size_t>(size_bytes));
-    std::latch ready(producers + 1);
+    std::latch ready(producers);
+    std::latch gate(1);
+    std::atomic<std::int64_t> ended = 0;
     const auto run = [&](std::int64_t number) {
         BareProducer producer(options, broker, number);
-        ready.arrive_and_wait();
-        for (std::int64_t i = 0; i < count; ++i) producer.transact(payloads.at(i));
+        ready.count_down();
+        gate.wait();
+        const auto end = Clock::now() + time;
+        for (std::int64_t i = 0; i < count || Clock::now() < end; ++i, ++ended)
+            producer.transact(payloads.at(i), aborts == 0 || (number + i) % aborts != 0);
     };
     std::vector<std::jthread> threads;
     threads.reserve(static_cast<std::size_t>(producers));
     for (std::int64_t number = 0; number < producers; ++number) threads.emplace_back(run, number);
-    ready.arrive_and_wait();
+    ready.wait();
+    wait_at_gate(options);
     const auto start = Clock::now();
+    gate.count_down();
     threads.clear();
-    print({.records = count * producers, .bytes = count * producers * size_bytes, .seconds = seconds_since(start)});
+    print({.records = ended, .bytes = ended * size_bytes, .seconds = seconds_since(start)});
 }
 
 }  // namespace moldau::bench

@@ -1,7 +1,8 @@
 // Idempotent producers of JSON with acks=all, and readers that follow them.
 //
 // --clients N --batches N (in a request) --size BYTES (of a batch before compression) --codec none|gzip|lz4|zstd
-// --groups N (each reads all partitions, with four members). The report counts batches as records.
+// --rate N (requests of all clients in a second; by default as many as the broker takes) --groups N (each reads all
+// partitions) --members N (of a group) --wait MS (of a fetch) --sessions 0|1. The report counts batches as records.
 
 #include <map>
 #include <random>
@@ -18,7 +19,6 @@ namespace {
 
 constexpr std::size_t json_bytes = 300;
 constexpr std::size_t different_batches = 61;
-constexpr std::size_t members_in_group = 4;
 constexpr std::size_t crc_position = 17;
 constexpr std::size_t producer_position = 43;
 
@@ -74,6 +74,8 @@ class Producer final : public CrowdClient {
           request_(produce_request(options, {}, 0, options.number("batches", 1))),
           batches_(request_.topic_data.front().partition_data.size()),
           next_(number * batches_.size()) {
+        if (const std::int64_t rate = options.number("rate", 0); rate > 0)
+            interval_ = Clock::duration(std::chrono::seconds(options.number("clients", 1))) / rate;
         if (partitions_.size() < batches_.size()) fail("a broker leads fewer partitions than a request has batches");
         protocol::InitProducerIdRequest init;
         init.transactional_id = std::nullopt;
@@ -109,6 +111,8 @@ class Producer final : public CrowdClient {
         --traffic_.open_requests;
     }
 
+    Clock::duration interval() const override { return interval_; }
+
  private:
     Traffic& traffic_;
     const std::vector<PartitionIndex> partitions_;
@@ -116,24 +120,26 @@ class Producer final : public CrowdClient {
     protocol::ProduceRequest request_;
     std::vector<Bytes> batches_;
     std::size_t next_;
+    Clock::duration interval_{};
     protocol::InitProducerIdResponse identity_;
 };
 
-/// Reads from offset 0 in a fetch session, and checks that no offset is missing.
+/// Reads from offset 0, and checks that no offset is missing. Like Java's consumer it asks for a fetch session until it
+/// gets one. Without `sessions` it never does, like librdkafka's.
 class Reader final : public CrowdClient {
  public:
     Reader(const Options& options, const Traffic& traffic, const std::string& leader,
            std::span<const PartitionIndex> partitions)
         : CrowdClient(leader), traffic_(traffic) {
         request_.min_bytes = 1;
-        request_.session_epoch = 0;
+        request_.session_epoch = options.number("sessions", 1) == 0 ? -1 : 0;
         request_.topics.emplace_back().topic = protocol::Text(options.text("topic", "bench"));
         for (const PartitionIndex index : partitions) move_to(index, Offset(0));
         // Once, so that the session's tickets of TLS are read before the socket is watched.
         Report ignored;
         send();
         receive(ignored);
-        request_.max_wait_ms = 100;
+        request_.max_wait_ms = static_cast<std::int32_t>(options.number("wait", 100));
     }
 
     void send() override { broker().send(frame_of(request_)); }
@@ -141,10 +147,11 @@ class Reader final : public CrowdClient {
     void receive(Report& /*report*/) override {
         const auto response = broker().receive<protocol::FetchResponse>();
         require_success(response.error_code);
-        if (response.session_id == 0) fail("the broker grants no fetch session");
         request_.session_id = response.session_id;
-        ++request_.session_epoch;
-        request_.topics.front().partitions.clear();
+        if (request_.session_id != 0) {
+            ++request_.session_epoch;
+            request_.topics.front().partitions.clear();
+        }
         for (const auto& topic : response.responses) {
             for (const auto& fetched : topic.partitions) {
                 require_success(fetched.error_code);
@@ -173,7 +180,9 @@ class Reader final : public CrowdClient {
     }
 
     void move_to(PartitionIndex index, Offset position) {
-        auto& partition = request_.topics.front().partitions.emplace_back();
+        auto& named = request_.topics.front().partitions;
+        const auto found = std::ranges::find_if(named, [index](const auto& each) { return each.partition == index; });
+        auto& partition = found == named.end() ? named.emplace_back() : *found;
         partition.partition = index;
         partition.fetch_offset = positions_[index] = position;
         partition.partition_max_bytes = 1 << 20;
@@ -196,6 +205,7 @@ void produce_crowd(const Options& options) {
         const auto& [leader, partitions] = *std::next(by_leader.begin(), i % std::ssize(by_leader));
         crowd.push_back(std::make_unique<Producer>(options, traffic, leader, partitions, i / by_leader.size()));
     }
+    const auto members_in_group = static_cast<std::size_t>(options.number("members", 4));
     for (std::size_t i = 0; i < options.number("groups", 0) * members_in_group; ++i) {
         const std::size_t member = i % members_in_group;
         for (const auto& [leader, partitions] : by_leader) {

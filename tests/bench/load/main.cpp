@@ -4,7 +4,7 @@
 //
 //   moldau_bench_load COMMAND --brokers ADDRESS --topic NAME [--name value …]
 //
-// create: --partitions N --replicas N --config key=value. produce: --partitions N --size BYTES --count N --acks 1|all
+// create: --partitions N --replicas N --config 'key=value …'. produce: --partitions N --size BYTES --count N --acks 1|all
 // --idempotent true|false --linger MS --producers P (each sends the count) --keys K (random, in place of round robin).
 // lone: each of the producers has one record in flight. fetch: --partitions N --count N. latency: --rate records/s.
 // prepared-produce, -lone, -fetch: the same without a library, for brokers on loopback.
