@@ -1,5 +1,6 @@
 #include "fetch_session.h"
 
+#include <algorithm>
 #include <chrono>
 #include <limits>
 #include <utility>
@@ -14,6 +15,8 @@ constexpr std::int32_t final_epoch = -1;
 
 /// A session that was not used for so long makes room for a new one.
 constexpr runtime::Duration eviction_age = std::chrono::minutes(2);
+/// A remembered request is forgotten after one to two times this age. Its connection may be closed.
+constexpr runtime::Duration remembered_age = std::chrono::seconds(10);
 
 std::int32_t next_epoch(std::int32_t epoch) {
     return epoch == std::numeric_limits<std::int32_t>::max() ? 1 : epoch + 1;
@@ -21,6 +24,21 @@ std::int32_t next_epoch(std::int32_t epoch) {
 
 FetchKey key_of(const TopicId& topic_id, const protocol::Text& topic, PartitionIndex partition) {
     return {topic_id, topic.str(), partition};
+}
+
+/// Returns whether the partition is asked for in another way than before.
+bool take_wishes(FetchEntry& entry, const protocol::FetchRequest::FetchPartition& partition) {
+    // A follower drops a response that was on its way when the epoch changed.
+    if (entry.current_leader_epoch != partition.current_leader_epoch) entry.told_high_watermark.reset();
+    bool has_changed = false;
+    const auto take = [&has_changed](auto& member, auto value) { has_changed |= std::exchange(member, value) != value; };
+    take(entry.max_bytes, partition.partition_max_bytes);
+    take(entry.fetch_offset, partition.fetch_offset);
+    take(entry.current_leader_epoch, partition.current_leader_epoch);
+    take(entry.last_fetched_epoch, partition.last_fetched_epoch);
+    take(entry.log_start_offset, partition.log_start_offset);
+    take(entry.durable_end, partition.durable_end);
+    return has_changed;
 }
 
 }  // namespace
@@ -37,18 +55,41 @@ void FetchPartitions::update(const protocol::FetchRequest& request) {
                 ++*kept_;
             }
             FetchEntry& entry = *known->second;
-            entry.max_bytes = partition.partition_max_bytes;
-            entry.fetch_offset = partition.fetch_offset;
-            // A follower drops a response that was on its way when the epoch changed.
-            if (entry.current_leader_epoch != partition.current_leader_epoch) entry.told_high_watermark.reset();
-            entry.current_leader_epoch = partition.current_leader_epoch;
-            entry.last_fetched_epoch = partition.last_fetched_epoch;
-            entry.log_start_offset = partition.log_start_offset;
-            entry.durable_end = partition.durable_end;
+            take_wishes(entry, partition);
             entry.unread = true;
             mark_dirty(entry);
         }
     }
+}
+
+FetchEntry* FetchPartitions::find_repeated(const protocol::FetchRequest::FetchTopic& topic, PartitionIndex partition,
+                                           std::size_t place) {
+    FetchEntry* entry = repeated_[place];
+    if (entry != nullptr && entry->key.partition == partition && entry->key.topic_id == topic.topic_id &&
+        entry->key.topic == topic.topic.view())
+        return entry;
+    const auto known = by_key_.find(key_of(topic.topic_id, topic.topic, partition));
+    return known == by_key_.end() ? nullptr : &*known->second;
+}
+
+bool FetchPartitions::repeat(const protocol::FetchRequest& request) {
+    repeated_.resize(size());
+    ++repetitions_;
+    std::size_t place = 0;
+    for (const auto& topic : request.topics) {
+        for (const auto& partition : topic.partitions) {
+            FetchEntry* entry = place < size() ? find_repeated(topic, partition.partition, place) : nullptr;
+            if (entry == nullptr || std::exchange(entry->named_in, repetitions_) == repetitions_) return false;
+            repeated_[place++] = entry;
+            if (take_wishes(*entry, partition)) {
+                entry->unread = true;
+                mark_dirty(*entry);
+            }
+            // The consumer's order decides which partitions find room in the response.
+            if (entry->dirty) move_to_back(*entry);
+        }
+    }
+    return place == size();
 }
 
 void FetchPartitions::forget(const protocol::FetchRequest& request) {
@@ -111,6 +152,7 @@ FetchSessions::Begun FetchSessions::begin(const protocol::FetchRequest& request,
         session->uses_topic_ids = uses_topic_ids;
         session->owner = owner;
         session->partitions.update(request);
+        forget_idle();
         if (request.session_epoch == initial_epoch) keep(session);
         return {.session = std::move(session)};
     }
@@ -130,6 +172,7 @@ FetchSessions::Begun FetchSessions::begin(const protocol::FetchRequest& request,
     session->partitions.update(request);
     session->partitions.forget(request);
     session->last_used = shard_.now();
+    forget_idle();
     if (session->partitions.size() == 0) {
         sessions_.erase(known);
         return {.session = unkept(), .incremental = true};
@@ -142,9 +185,55 @@ FetchSessions::Begun FetchSessions::begin(const protocol::FetchRequest& request,
     return {.session = session, .incremental = true};
 }
 
-void FetchSessions::keep(const std::shared_ptr<FetchSession>& session) {
+FetchSessions::Begun FetchSessions::begin_or_repeat(const protocol::FetchRequest& request, std::int16_t version,
+                                                    std::string_view owner, std::uint64_t connection) {
+    const auto known = ends_session(request) ? remembered_.find(connection) : remembered_.end();
+    if (known != remembered_.end()) {
+        const std::shared_ptr<FetchSession> last = known->second;
+        // News of another shard may be on its way. That is harmless only for a request that waits for it.
+        const bool waits = request.max_wait_ms > 0 && request.min_bytes > 0 && request.max_bytes > 0;
+        const bool is_alike =
+            last->version == version && last->isolation_level == request.isolation_level && last->owner == owner;
+        const bool gets_session = request.session_epoch == initial_epoch && find_room();
+        if (waits && is_alike && !gets_session && request.session_id == 0 && !last->in_use &&
+            last->partitions.repeat(request)) {
+            last->last_used = shard_.now();
+            forget_idle();
+            return {.session = last};
+        }
+        remembered_.erase(known);
+    }
+    Begun begun = begin(request, version >= first_fetch_with_topic_ids, owner);
+    if (begun.session) {
+        begun.session->version = version;
+        begun.session->isolation_level = request.isolation_level;
+    }
+    return begun;
+}
+
+void FetchSessions::remember(const std::shared_ptr<FetchSession>& session, std::uint64_t connection) {
+    if (max_sessions_ > 0 && !is_crowded()) remembered_.insert_or_assign(connection, session);
+}
+
+void FetchSessions::forget_idle() {
+    if (remembered_.empty()) return;
+    if (is_crowded()) return remembered_.clear();
+    const runtime::TimePoint now = shard_.now();
+    if (now < next_forgetting_) return;
+    next_forgetting_ = now + remembered_age;
+    std::erase_if(remembered_, [now](const auto& each) {
+        return !each.second->in_use && now - each.second->last_used >= remembered_age;
+    });
+}
+
+bool FetchSessions::find_room() {
     while (sessions_.size() >= max_sessions_ || is_crowded())
-        if (!make_room()) return;
+        if (!make_room()) return false;
+    return true;
+}
+
+void FetchSessions::keep(const std::shared_ptr<FetchSession>& session) {
+    if (!find_room()) return;
     const std::uint64_t ids = static_cast<std::uint64_t>(std::numeric_limits<std::int32_t>::max()) / shard_count_;
     for (;;) {
         const auto id = static_cast<std::int32_t>(shard_.random().below(ids) * shard_count_ + shard_.index());
@@ -158,11 +247,15 @@ void FetchSessions::keep(const std::shared_ptr<FetchSession>& session) {
 }
 
 bool FetchSessions::make_room() {
+    // Each consumer without a session asks for one in each request, so most calls must not search.
+    const runtime::TimePoint now = shard_.now();
+    if (now < next_eviction_) return false;
     auto oldest = sessions_.end();
     for (auto it = sessions_.begin(); it != sessions_.end(); ++it)
         if (!it->second->in_use && (oldest == sessions_.end() || it->second->last_used < oldest->second->last_used))
             oldest = it;
-    if (oldest == sessions_.end() || shard_.now() - oldest->second->last_used < eviction_age) return false;
+    next_eviction_ = (oldest == sessions_.end() ? now : oldest->second->last_used) + eviction_age;
+    if (now < next_eviction_) return false;
     sessions_.erase(oldest);
     return true;
 }

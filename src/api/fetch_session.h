@@ -1,6 +1,9 @@
 #pragma once
 // Fetch sessions (KIP-227): what a consumer asked for is remembered, so that later requests and answers carry changes
 // alone. A session lives on the shard that made it; its id tells which.
+//
+// Many consumers have no session, and name all partitions in each request. While such a consumer waits for news, its last
+// request is *remembered* like a session. The next one then reads only the partitions that have changed.
 
 #include <cstdint>
 #include <list>
@@ -8,6 +11,8 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <unordered_map>
+#include <vector>
 
 #include <moldau/base/ids.h>
 #include <moldau/metadata/image.h>
@@ -18,6 +23,8 @@
 #include <moldau/runtime/async.h>
 
 namespace moldau::api {
+
+inline constexpr std::int16_t first_fetch_with_topic_ids = 13;
 
 /// A partition as a fetch names it: by topic id since version 13, by name before.
 struct FetchKey {
@@ -39,9 +46,11 @@ struct FetchEntry {
 
     std::optional<Offset> told_high_watermark;
     std::optional<Offset> told_log_start;
+    Offset told_last_stable_offset = no_offset;
 
     /// There may be something that the client was not told: it is read at the next occasion.
     bool dirty = true;
+    std::uint32_t named_in = 0;  ///< the number of the last repetition
     bool unread = true;                    ///< changed, by the client or in the partition, since it was last read
     std::list<FetchEntry>::iterator self;  ///< its place in the list that it is in
     std::shared_ptr<replication::FetchWaiter> waiter;  ///< made at the first read (waiter_at)
@@ -70,6 +79,11 @@ class FetchPartitions {
     /// Takes what a request says of each partition: adds, or changes offset, limits and epochs.
     void update(const protocol::FetchRequest& request);
     void forget(const protocol::FetchRequest& request);
+    /// Takes a full request that names exactly these partitions, in any order. Only those become dirty that it asks
+    /// for in another way. Returns false for any other request, after which this must not be used.
+    bool repeat(const protocol::FetchRequest& request);
+    /// Returns all partitions in the order of the last repeat(); none before the first.
+    const std::vector<FetchEntry*>& repeated() const { return repeated_; }
 
     List& dirty() { return dirty_; }
     std::size_t size() const { return by_key_.size(); }
@@ -83,8 +97,13 @@ class FetchPartitions {
     void move_to_back(FetchEntry& entry) { dirty_.splice(dirty_.end(), dirty_, entry.self); }
 
  private:
+    /// Looks at its place in the last request first, because most consumers keep their order.
+    FetchEntry* find_repeated(const protocol::FetchRequest::FetchTopic& topic, PartitionIndex partition, std::size_t place);
+
     List dirty_;
     List clean_;
+    std::vector<FetchEntry*> repeated_;
+    std::uint32_t repetitions_ = 0;
     std::map<FetchKey, List::iterator> by_key_;
     std::shared_ptr<std::size_t> kept_;
 };
@@ -98,6 +117,8 @@ struct FetchSession {
     std::int32_t id = 0;
     std::int32_t epoch = 0;  ///< that the next request must carry
     bool uses_topic_ids = false;
+    std::int8_t isolation_level = 0;  ///< of a remembered request, as is the version
+    std::int16_t version = 0;
     std::string owner;          ///< the principal, which alone can use and end it
     metadata::RawRecords acls;  ///< with which its partitions were checked
     FetchPartitions partitions;
@@ -138,6 +159,13 @@ class FetchSessions {
     };
     Begun begin(const protocol::FetchRequest& request, bool uses_topic_ids, std::string_view owner = {});
 
+    /// As begin(), for a consumer. If the request repeats the one that is remembered for the connection, and gets no
+    /// session, the result has the remembered partitions.
+    Begun begin_or_repeat(const protocol::FetchRequest& request, std::int16_t version, std::string_view owner,
+                          std::uint64_t connection);
+    /// Remembers a consumer's request that has got no session, and has waited for news.
+    void remember(const std::shared_ptr<FetchSession>& session, std::uint64_t connection);
+
     /// Whether a request ends the session that it names, if any, to begin another or none.
     static bool ends_session(const protocol::FetchRequest& request);
     /// Ends a session of this shard; what is being served of it goes on. Unknown ids are none.
@@ -152,6 +180,10 @@ class FetchSessions {
     /// Gives it an id, where there is room.
     void keep(const std::shared_ptr<FetchSession>& session);
     bool make_room();
+    /// Returns whether another session can be kept, after the eviction of old ones.
+    bool find_room();
+    /// Forgets the remembered requests of connections that have stopped fetching, or all if they take others' room.
+    void forget_idle();
 
     std::size_t max_sessions_;
     runtime::Shard& shard_;
@@ -159,6 +191,9 @@ class FetchSessions {
     std::size_t max_partitions_;
     std::shared_ptr<std::size_t> kept_ = std::make_shared<std::size_t>(0);  // partitions; a fetch may outlive this
     std::map<std::int32_t, std::shared_ptr<FetchSession>> sessions_;
+    runtime::TimePoint next_eviction_ = runtime::TimePoint::min();  // no session is old enough before
+    std::unordered_map<std::uint64_t, std::shared_ptr<FetchSession>> remembered_;  // by connection
+    runtime::TimePoint next_forgetting_ = runtime::TimePoint::min();
 };
 
 }  // namespace moldau::api

@@ -74,6 +74,24 @@ class Allocations(unittest.TestCase):
         self.connection.produce(TOPIC, wire.record_batch([b"counted"]))
         self.assertLess(self.for_each(lambda: self.connection.fetch(TOPIC, 0, 0)), 48)
 
+    def idle_fetch(self, topic, partitions, has_session):
+        create_topic(self.broker, topic, partitions)
+        wanted = [wire.text(topic) + wire.array([struct.pack(">iqqi", n, 0, -1, 1000) for n in range(partitions)])]
+        session, epochs = 0, itertools.count() if has_session else itertools.repeat(-1)
+
+        def fetch():
+            nonlocal session
+            limits = struct.pack(">iiiibii", -1, 1, 1, 1000, 0, session, next(epochs))
+            answer = self.connection.call(wire.FETCH, 7, limits + wire.array([] if session else wanted) + wire.array([]))
+            _, error, session = struct.unpack_from(">ihi", answer)
+            self.assertEqual((error, session != 0), (0, has_session))
+
+        return self.for_each(fetch)
+
+    def test_fetch_without_news_allocates_nothing_for_its_partitions(self):
+        self.assertLess(self.idle_fetch("session", 200, has_session=True), 99)
+        self.assertLess(self.idle_fetch("no-session", 200, has_session=False), 99)
+
     def test_each_further_offset_of_a_commit_allocates_only_its_key_and_value(self):
         create_topic(self.broker, "wide", 8)
         self.connection.call(wire.FIND_COORDINATOR, 0, wire.text("group"))

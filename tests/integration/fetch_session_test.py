@@ -2,6 +2,7 @@
 """Fetch sessions, and the settings that bound what is answered: what found no room in one answer comes in the next, a topic
 made anew wakes the session, any connection ends it."""
 
+import random
 import struct
 import unittest
 
@@ -129,6 +130,23 @@ class FetchSessions(WithBroker):
             producer.produce(TOPIC, batch)
         _, found = self.fetch(session, 3, {}, 1 << 20)
         self.assertEqual(found, {0: (1, len(batch))})
+
+    def test_repeated_fetch_without_a_session_is_answered_like_a_first_one(self):
+        chance = random.Random(1)
+        batch, offsets = wire.record_batch([b"news"]), dict.fromkeys(range(PARTITIONS), 0)
+        with wire.Connection(self.broker.port) as producer:
+            for _ in range(15):
+                if chance.random() < 0.5:
+                    producer.produce(TOPIC, batch, partition=chance.randrange(PARTITIONS))
+                offsets = dict(chance.sample(list(offsets.items()), PARTITIONS))
+                repeated = self.ask(0, -1, offsets, 1 << 20)
+                with wire.Connection(self.broker.port) as stranger:
+                    self.assertEqual(repeated, stranger.call(wire.FETCH, VERSION, body(0, -1, offsets, 1 << 20, min_bytes=0)))
+                if chance.random() < 0.8:
+                    offsets = {partition: end for partition, (end, _) in parse(repeated)[1].items()}
+        self.fetch(0, -1, {partition: end for partition, (end, _) in parse(repeated)[1].items()}, 1 << 20)
+        run("topic", "delete", TOPIC, "--bootstrap", self.broker.address)
+        self.assertEqual(errors(self.ask(0, -1, offsets, 1 << 20)), (0, UNKNOWN_TOPIC_OR_PARTITION))
 
     def test_any_connection_ends_a_session(self):
         for _ in range(4):  # each on the shard with the fewest connections

@@ -67,6 +67,59 @@ TEST_F(FetchSessionsTest, OvertakenSessionBeginsAnew) {
     EXPECT_EQ(sessions.size(), 0U);
 }
 
+/// Connection 7 has waited at the end of three partitions, without a session.
+class RememberedFetchTest : public FetchSessionsTest {
+ protected:
+    void SetUp() override {
+        first = repeat(waiting({0, 1, 2}));
+        while (!first->partitions.dirty().empty()) first->partitions.mark_clean(first->partitions.dirty().front());
+        first->last_used = shard.now();
+        sessions.remember(first, 7);
+    }
+    static FetchRequest waiting(const Indexes& partitions) {
+        FetchRequest request = request_of(0, -1, partitions);
+        request.max_wait_ms = 500;
+        request.min_bytes = 1;
+        return request;
+    }
+    std::shared_ptr<FetchSession> repeat(const FetchRequest& request, std::uint64_t connection = 7) {
+        return sessions.begin_or_repeat(request, 11, "User:a", connection).session;
+    }
+
+    std::shared_ptr<FetchSession> first;
+};
+
+TEST_F(RememberedFetchTest, OnlyChangedPartitionsAreReadInTheNewOrder) {
+    FetchRequest request = waiting({2, 0, 1});
+    request.topics[0].partitions[0].fetch_offset = request.topics[0].partitions[2].fetch_offset = Offset(5);
+    ASSERT_EQ(repeat(request), first);
+    EXPECT_EQ(indexes(first->partitions.dirty()), (Indexes{2, 1}));
+    EXPECT_EQ(first->partitions.repeated().front()->key.partition, PartitionIndex(2));
+}
+
+TEST_F(RememberedFetchTest, AnyOtherRequestBeginsAgain) {
+    std::vector<FetchRequest> others{waiting({0, 1}), waiting({0, 1, 2, 3}), waiting({0, 1, 1}), waiting({0, 1, 3})};
+    others.emplace_back(waiting({0, 1, 2})).max_wait_ms = 0;
+    others.emplace_back(waiting({0, 1, 2})).isolation_level = 1;
+    others.emplace_back(waiting({0, 1, 2})).topics[0].topic = "other";
+    others.emplace_back(waiting({0, 1, 2})).session_epoch = 0;  // gets a session
+    for (const FetchRequest& request : others) {
+        sessions.remember(first, 7);
+        const auto session = repeat(request);
+        EXPECT_NE(session, first);
+        EXPECT_EQ(session->partitions.dirty().size(), session->partitions.size());
+    }
+    sessions.remember(first, 7);
+    EXPECT_NE(repeat(waiting({0, 1, 2}), 8), first);
+    EXPECT_NE(sessions.begin_or_repeat(waiting({0, 1, 2}), 11, "User:b", 7).session, first);
+}
+
+TEST_F(RememberedFetchTest, RequestOfASilentConnectionIsForgotten) {
+    shard.advance(21s);
+    repeat(waiting({5}), 8);
+    EXPECT_EQ(first.use_count(), 1);
+}
+
 TEST_F(FetchSessionsTest, AnIdTellsTheShardThatTheSessionLivesOn) {
     for (int i = 0; i < 2; ++i) {
         const auto session = new_session({0});

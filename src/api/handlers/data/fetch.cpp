@@ -26,6 +26,17 @@ constexpr runtime::Duration time_to_move = std::chrono::milliseconds(50);
 /// A leader without its lease serves only while its followers fetch, so it lets none of them wait longer.
 constexpr std::int32_t max_wait_without_lease_ms = 100;
 
+/// Long waits end at multiples of this time, so that a shard wakes once for many idle clients.
+constexpr std::chrono::milliseconds wait_granularity{8};
+constexpr std::chrono::milliseconds least_rounded_wait = 32 * wait_granularity;
+
+runtime::TimePoint end_of_wait(runtime::TimePoint now, std::int32_t max_wait_ms) {
+    const std::chrono::milliseconds wait(std::max(max_wait_ms, 0));
+    const runtime::TimePoint end = runtime::after(now, wait);
+    if (wait < least_rounded_wait) return end;
+    return runtime::after(end, wait_granularity - end.time_since_epoch() % wait_granularity);
+}
+
 /// A replica id alone proves nothing. On the shard of `shell`.
 bool is_trusted_follower(Shell& shell, const Call& call, const FetchRequest& request) {
     return fetching_replica(request, call.version()).value() >= 0 &&
@@ -109,8 +120,12 @@ runtime::Task<FetchAnswer> run_fetch(Shell& shell, Call& call, FetchRequest& req
 
 runtime::Task<FetchAnswer> FetchOperation::run() {
     FetchSessions& sessions = sessions_for(shell_, call_, request_);
+    const net::Peer& peer = call_.peer();
+    // Which replica a consumer should prefer changes without news of the partition.
+    const bool may_repeat = !is_follower() && nearby_.empty();
     const FetchSessions::Begun begun =
-        sessions.begin(request_, version_ >= first_version_with_topic_ids, call_.peer().principal);
+        may_repeat ? sessions.begin_or_repeat(request_, version_, peer.principal, peer.id)
+                   : sessions.begin(request_, version_ >= first_fetch_with_topic_ids, peer.principal);
     if (begun.error != ErrorCode::none) {
         FetchAnswer refused;
         refused.message.error_code = begun.error;
@@ -129,19 +144,23 @@ runtime::Task<FetchAnswer> FetchOperation::run() {
     request_.forgotten_topics_data = {};
     patience_.waits_in = session_;
     budget_ = std::min<std::int64_t>(std::max(request_.max_bytes, 0), shell_.limits.max_fetch_bytes);
-    const auto deadline =
-        runtime::after(shell_.shard.now(), std::chrono::milliseconds(std::max(request_.max_wait_ms, 0)));
+    const runtime::TimePoint deadline = end_of_wait(shell_.shard.now(), request_.max_wait_ms);
     bool has_waited = false;
     runtime::Duration busy{};
     for (; !patience_.is_throttled; has_waited = true) {
-        const runtime::TimePoint begin = shell_.shard.now();
-        while (co_await read_dirty()) {
+        runtime::TimePoint now = shell_.shard.now();
+        if (!session_->partitions.dirty().empty()) {
+            while (co_await read_dirty()) {
+            }
+            const runtime::TimePoint begin = std::exchange(now, shell_.shard.now());
+            busy += now - begin;
         }
-        busy += shell_.shard.now() - begin;
-        if (enough() || patience_.is_over || shell_.shard.now() >= deadline) break;
+        if (enough() || patience_.is_over || now >= deadline) break;
         if (session_->id == 0 && sessions.is_crowded()) break;
         if (std::ranges::any_of(session_->partitions.dirty(), [this](FetchEntry& entry) { return is_pending(entry); }))
             continue;  // something changed while other shards were read
+        if (may_repeat && !begun.incremental && session_->id == 0 && session_->partitions.repeated().empty())
+            sessions.remember(session_, peer.id);
         if (!co_await session_->changed.wait(deadline)) break;
     }
     if (has_waited && has_moved_away() && !patience_.is_over)

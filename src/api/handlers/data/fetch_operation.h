@@ -57,8 +57,6 @@ class FetchOperation {
     runtime::Task<FetchAnswer> run();
 
  private:
-    static constexpr std::int16_t first_version_with_topic_ids = 13;
-
     struct Order {
         FetchEntry* entry;
         node::FoundPartition located;

@@ -167,7 +167,7 @@ void FetchOperation::mark_if_settled(FetchEntry& entry, const ReadOutcome& outco
 node::FoundPartition FetchOperation::locate(const FetchKey& key) const {
     const node::View& view = shell_.node.view(shell_.shard);
     node::FoundPartition located;
-    const bool by_id = version_ >= first_version_with_topic_ids;
+    const bool by_id = version_ >= first_fetch_with_topic_ids;
     const metadata::TopicPtr topic =
         by_id ? view.image->find_topic(key.topic_id) : view.image->find_topic(std::string_view(key.topic));
     if (by_id && !topic) {

@@ -1,10 +1,12 @@
 // Builds the response to a Fetch from what was read.
 
+#include <moldau/base/assert.h>
 #include <moldau/base/log.h>
 
 #include "empty_fetch.h"
 #include "fetch_operation.h"
 #include "leader_hints.h"
+#include "partition_reads.h"
 
 namespace moldau::api {
 
@@ -23,8 +25,19 @@ FetchAnswer FetchOperation::answer(const FetchSessions::Begun& begun) {
     FetchAnswer result;
     result.message.session_id = session_->id;
     auto& topics = result.message.responses;
-    for (FetchEntry* entry : order_) {
-        ReadOutcome& outcome = results_by_entry_[entry];
+    const std::vector<FetchEntry*>& repeated = session_->partitions.repeated();
+    ReadOutcome unchanged;
+    if (isolation_of(request_.isolation_level) == replication::Isolation::read_committed) unchanged.aborted.emplace();
+    const std::vector<FetchEntry*>& entries = repeated.empty() ? order_ : repeated;
+    for (FetchEntry* entry : entries) {
+        const auto read = results_by_entry_.find(entry);
+        if (read == results_by_entry_.end()) {
+            MOLDAU_ASSERT(entry->told_high_watermark && entry->told_log_start);
+            unchanged.high_watermark = *entry->told_high_watermark;
+            unchanged.last_stable_offset = entry->told_last_stable_offset;
+            unchanged.log_start = *entry->told_log_start;
+        }
+        ReadOutcome& outcome = read == results_by_entry_.end() ? unchanged : read->second;
         if (is_follower() && outcome.error == ErrorCode::none && !outcome.diverging) {
             outcome.high_watermark = std::max(outcome.high_watermark, entry->waiter->high_watermark());
             mark_if_settled(*entry, outcome);
@@ -36,12 +49,14 @@ FetchAnswer FetchOperation::answer(const FetchSessions::Begun& begun) {
         if (!told) continue;
         entry->told_high_watermark = outcome.high_watermark;
         entry->told_log_start = outcome.log_start;
+        entry->told_last_stable_offset = outcome.last_stable_offset;
 
         if (topics.empty() || topics.back().topic_id != entry->key.topic_id ||
             topics.back().topic != entry->key.topic) {
             auto& topic = topics.emplace_back();
             topic.topic_id = entry->key.topic_id;
             topic.topic = entry->key.topic;
+            if (topics.size() == 1 && !begun.incremental) topic.partitions.reserve(entries.size());
         }
         auto& data = topics.back().partitions.emplace_back();
         data.partition_index = entry->key.partition;
