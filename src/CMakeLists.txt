@@ -2,7 +2,8 @@
 
 add_library(moldau_asio_options INTERFACE)
 target_compile_definitions(moldau_asio_options INTERFACE
-  BOOST_ASIO_SEPARATE_COMPILATION BOOST_ASIO_NO_DEPRECATED BOOST_ASIO_NO_TS_EXECUTORS)
+  BOOST_ASIO_SEPARATE_COMPILATION BOOST_ASIO_NO_DEPRECATED BOOST_ASIO_NO_TS_EXECUTORS
+  BOOST_ASIO_DISABLE_AWAITABLE_FRAME_RECYCLING)  # Asio recycles two frames; the shards' BlockCache recycles all.
 target_link_libraries(moldau_asio_options INTERFACE Boost::headers Threads::Threads)
 
 add_library(moldau_pch_asio STATIC pch/asio.cpp)

@@ -13,6 +13,8 @@ constexpr std::size_t moderate_frame_bytes = 1024 * 1024;
 /// From so many missing bytes on, a frame is read into its own memory. Fewer come by the scratch buffer, together with
 /// what is behind them.
 constexpr std::size_t direct_read_bytes = 32 * 1024;
+/// After a frame of twice that size the next one is probably large too. So little of it is read first, and copied.
+constexpr std::size_t probing_read_bytes = 1024;
 /// Read at once from a peer that is behind with reading its answers: small requests take more memory than their bytes.
 constexpr std::size_t hesitant_read_bytes = 4 * 1024;
 /// A small answer is copied behind the one before it up to this size: fewer pieces, and no room left over in each.
@@ -100,6 +102,8 @@ MutableBytes ConnectionCore::read_target(MutableBytes scratch, bool ends_with_fr
         reserve_frame(arrived_ + direct_read_bytes);
         return frame_.bytes().subspan(arrived_);
     }
+    if (!has_size && last_frame_bytes_ >= 2 * direct_read_bytes)
+        scratch = scratch.first(std::min(scratch.size(), probing_read_bytes));
     if (output_bytes_ >= limits_.max_output_bytes / 8)
         scratch = scratch.first(std::min(scratch.size(), hesitant_read_bytes));
     if (!budget_->is_spent() && !ends_with_frame) return scratch;
@@ -194,6 +198,7 @@ void ConnectionCore::leave_frame() {
 }
 
 void ConnectionCore::complete_frame() {
+    last_frame_bytes_ = frame_.size();
     Request request;
     request.frame = std::move(frame_);
     request.budget = std::move(charge_);

@@ -150,6 +150,7 @@ class ConnectionCore {
     std::uint8_t prefix_[4] = {};    // its announced size
     std::size_t prefix_filled_ = 0;  // 4: the frame itself has begun
     std::size_t announced_ = 0;
+    std::size_t last_frame_bytes_ = 0;
     std::size_t arrived_ = 0;
     Buffer frame_;  // as large as the bytes that arrived need; the announced size when that is moderate
     RequestBudget::Charge charge_;

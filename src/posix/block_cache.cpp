@@ -26,14 +26,16 @@ void* BlockCache::take(std::size_t size) noexcept {
     List& list = lists_[class_of(size)];
     if (list.first == nullptr) return nullptr;
     list.bytes -= rounded(size);
+    bytes_ -= rounded(size);
     return std::exchange(list.first, list.first->next);
 }
 
 bool BlockCache::keep(void* block, std::size_t size) noexcept {
     if (size > largest_bytes || block == nullptr) return false;
     List& list = lists_[class_of(size)];
-    if (list.bytes >= max_bytes_of_class) return false;
+    if (list.bytes >= max_bytes_of_class || bytes_ >= max_bytes) return false;
     list.bytes += rounded(size);
+    bytes_ += rounded(size);
     list.first = new (block) Block{list.first};
     return true;
 }

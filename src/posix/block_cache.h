@@ -11,9 +11,10 @@ namespace moldau::posix {
 class BlockCache {
  public:
     /// Sizes follow those of glibc's blocks, so rounding up wastes nothing.
-    static constexpr std::size_t step_bytes = 16, overhead_bytes = 8, classes = 66;
+    static constexpr std::size_t step_bytes = 16, overhead_bytes = 8, classes = 258;
     static constexpr std::size_t largest_bytes = (classes - 1) * step_bytes + overhead_bytes;
-    static constexpr std::size_t max_bytes_of_class = 16 << 10;
+    static constexpr std::size_t max_bytes_of_class = 128 << 10;
+    static constexpr std::size_t max_bytes = 2 << 20;
 
     /// Serves `new` and `delete` of this thread while it exists. It does not under a sanitizer, or if the variable
     /// MOLDAU_NO_BLOCK_CACHE is set, because tools that count allocations would miss most of them.
@@ -43,6 +44,7 @@ class BlockCache {
     static constexpr std::size_t class_of(std::size_t size) { return (size + overhead_bytes - 1) / step_bytes; }
 
     std::array<List, classes> lists_{};
+    std::size_t bytes_ = 0;  // of all lists
 };
 
 }  // namespace moldau::posix
