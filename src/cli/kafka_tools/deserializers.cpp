@@ -68,7 +68,7 @@ Result<std::string> bytes_text(ByteView bytes) {
 }
 
 Result<std::string> uuid_text(ByteView bytes) {
-    const std::string text = lower_case(text_of(bytes));
+    std::string text = lower_case(text_of(bytes));
     if (text.size() == 36 && std::ranges::count(text, '-') == 4 &&
         text.find_first_not_of("0123456789abcdef-") == std::string::npos)
         return text;
