@@ -3,9 +3,14 @@
 #include <array>
 #include <cerrno>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <sys/uio.h>
 #include <unistd.h>
+
+#include <moldau/base/byte_parts.h>
+#include <moldau/base/log.h>
 
 #include "system_error.h"
 
@@ -36,6 +41,41 @@ PosixFile::~PosixFile() {
 
 Result<> PosixFile::write_at(std::span<const ByteView> parts, std::uint64_t position) {
     const auto call = begin_call();
+    if (!is_direct_) return write_parts(parts, position);
+    const std::size_t total_bytes = size_of_parts(parts);
+    for (std::size_t done = 0; done < total_bytes;) {
+        const ByteView piece[] = {direct_buffer_.fill(parts, done, total_bytes)};
+        MOLDAU_CHECK(write_parts(piece, position + done));
+        done += piece[0].size();
+    }
+    return {};
+}
+
+bool PosixFile::set_direct(bool is_direct) {
+    const int flags = ::fcntl(descriptor_, F_GETFL);
+    if (flags < 0 || ::fcntl(descriptor_, F_SETFL, is_direct ? flags | O_DIRECT : flags & ~O_DIRECT) != 0) return false;
+    is_direct_ = is_direct;
+    return true;
+}
+
+bool PosixFile::bypass_cache() {
+    return set_direct(true);
+}
+
+// File systems that copy on write accept the call too, and may still find no room later.
+bool PosixFile::reserve(std::uint64_t position, std::uint64_t size) {
+    const auto call = begin_call();
+    struct statfs system{};
+    if (::fstatfs(descriptor_, &system) != 0) return false;
+    if (system.f_type != EXT4_SUPER_MAGIC && system.f_type != XFS_SUPER_MAGIC && system.f_type != TMPFS_MAGIC)
+        return false;
+    return uninterrupted([&] {
+               return ::fallocate(descriptor_, FALLOC_FL_KEEP_SIZE, static_cast<off_t>(position),
+                                  static_cast<off_t>(size));
+           }) == 0;
+}
+
+Result<> PosixFile::write_parts(std::span<const ByteView> parts, std::uint64_t position) {
     std::size_t skip = 0;  // bytes of the first part that are written
     while (true) {
         while (!parts.empty() && skip == parts.front().size()) {
@@ -47,6 +87,10 @@ Result<> PosixFile::write_at(std::span<const ByteView> parts, std::uint64_t posi
         const std::size_t count = fill_vectors(parts, skip, vectors);
         const ssize_t written = uninterrupted(
             [&] { return ::pwritev(descriptor_, vectors, static_cast<int>(count), static_cast<off_t>(position)); });
+        if (written < 0 && errno == EINVAL && is_direct_ && set_direct(false)) {
+            log::info("{}: the file system rejects a direct write, so writes pass through the page cache", path_);
+            continue;
+        }
         if (written < 0) return system_failure(errno, "write", path_);
         // A full disk gives a short write first and its error at the next call.
         if (written == 0) return system_failure(EIO, "write", path_);

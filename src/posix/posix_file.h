@@ -8,6 +8,7 @@
 #include <moldau/runtime/disk.h>
 #include <moldau/runtime/disk_activity.h>
 
+#include "direct_buffer.h"
 #include "io_pool.h"
 
 namespace moldau::posix {
@@ -30,16 +31,22 @@ class PosixFile final : public runtime::File {
     Result<> sync() override;
     void async_sync(runtime::Shard& home, runtime::Handler<Result<>> handler) override;
     void write_back(std::uint64_t position, std::uint64_t size) override;
+    bool bypass_cache() override;
+    bool reserve(std::uint64_t position, std::uint64_t size) override;
     int descriptor() const override { return descriptor_; }
 
  private:
     runtime::DiskActivity::Call begin_call() const { return runtime::DiskActivity::Call(activity_.get()); }
+    Result<> write_parts(std::span<const ByteView> parts, std::uint64_t position);
+    bool set_direct(bool is_direct);
 
     const int descriptor_;
     const std::string path_;
     IoPool& syncs_;
     const std::shared_ptr<runtime::DiskActivity> activity_;
     mutable std::atomic<bool> reads_cannot_try_ = false;  // this file system knows no RWF_NOWAIT
+    bool is_direct_ = false;
+    DirectBuffer direct_buffer_;
 };
 
 }  // namespace moldau::posix

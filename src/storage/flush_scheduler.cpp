@@ -39,8 +39,8 @@ void FlushScheduler::flush_later(Log& log) {
 }
 
 void FlushScheduler::note_change(Log& log, Entry& entry) {
+    if (entry.changed_at == runtime::never) entry.changed_at = shard_.now();
     if (entry.checkpoint_at != runtime::never) return;
-    entry.changed_at = std::min(entry.changed_at, shard_.now());
     entry.checkpoint_at = runtime::after(shard_.now(), config_.checkpoint_delay);
     due_.insert({entry.checkpoint_at, {log.name(), &log}});
     arm();
@@ -175,6 +175,7 @@ runtime::Task<void> FlushScheduler::forget(Log& log) {
     if (found == entries_.end()) co_return;
     Entry& entry = found->second;
     entry.forgotten = true;
+    log.write_gathered();
     if (std::exchange(entry.queued, false) && std::erase(journal_queue_, &log) == 0) queue_.remove(&log);
     if (entry.upkeep == Upkeep::queued) upkeep_queue_.remove(&log);
     end_upkeep(entry);

@@ -1,6 +1,7 @@
 // Appending, rolling and flushing.
 
 #include <algorithm>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -68,7 +69,7 @@ bool Log::fits(const BatchView& batch, const Pending& pending, Timestamp now) {
     return segment.size_bytes() == 0 || segment.waited_for_roll(now, batch.max_timestamp()) <= limit_ms;
 }
 
-Result<> Log::append(std::span<const ByteView> batches, Timestamp now) {
+Result<> Log::append(std::span<const ByteView> batches, Timestamp now, const BufferOwner& owner) {
     if (files_.failure) return std::unexpected(*files_.failure);
     if (truncation_unsynced_) return fail(Errc::would_block, files_.directory + ": a truncation is not on disk yet");
     files_.settled = false;
@@ -97,15 +98,14 @@ Result<> Log::append(std::span<const ByteView> batches, Timestamp now) {
             pending.bytes += batch.bytes().size();
             ++pending.batches;
         }
-        MOLDAU_CHECK(append_to_active(batches.first(pending.batches), pending.bytes, now));
+        MOLDAU_CHECK(append_to_active(batches.first(pending.batches), pending.bytes, now, owner));
         batches = batches.subspan(pending.batches);
     }
     write_back_if_due();
     return {};
 }
 
-Result<> Log::append_to_active(std::span<const ByteView> batches, std::uint64_t bytes, Timestamp now) {
-    std::uint64_t position = active().size_bytes();
+Result<> Log::write_to_active(std::span<const ByteView> batches, std::uint64_t bytes) {
     bool torn = false;
     if (auto written = active().write(batches, bytes, &torn); !written) {
         Error error = std::move(written).error().within(active().path(suffix::log));
@@ -114,13 +114,29 @@ Result<> Log::append_to_active(std::span<const ByteView> batches, std::uint64_t 
         files_.directory_dirty |= journal.has_marker();
         return std::unexpected(std::move(error));
     }
+    return {};
+}
+
+void Log::write_gathered() {
+    if (active().written_bytes() == active().size_bytes()) return;
+    if (auto file = active().file(); !file && !files_.failure) static_cast<void>(files_.broken(std::move(file).error()));
+    write_back_if_due();
+}
+
+Result<> Log::append_to_active(std::span<const ByteView> batches, std::uint64_t bytes, Timestamp now,
+                               const BufferOwner& owner) {
+    std::uint64_t position = active().size_bytes();
+    // A log without a flush in flight is not busy, so a batch would wait alone.
+    const bool is_gathered = owner && batches.size() == 1 && flush_in_flight() &&
+                             active().gather(batches.front(), owner, static_cast<std::uint64_t>(config_.segment_bytes));
+    if (!is_gathered) MOLDAU_CHECK(write_to_active(batches, bytes));
     for (const ByteView each : batches) {
         note_appended(StoredBatch(each).view(), position, now);
         position += each.size();
     }
     files_.snapshots.on_appended(bytes);
     bytes_since_checkpoint_ += bytes;
-    journal.keep_copy(batches, bytes);
+    journal.keep_copy(batches, bytes, is_gathered);
     return {};
 }
 
@@ -140,10 +156,16 @@ void Log::note_appended(const BatchView& batch, std::uint64_t position, Timestam
     if (completed && completed->aborted) note_aborted(*completed);
 }
 
+// The entry waits for the next checkpoint, because recovery finds the aborts after the recovery point in the batches.
 void Log::note_aborted(const CompletedTransaction& transaction) {
-    auto written = active().transaction_index().note(transaction);
-    active().transactions_dirty = files_.directory_dirty = true;
-    if (!written) static_cast<void>(files_.broken(std::move(written).error()));
+    active().transaction_index().note(transaction);
+    active().transactions_dirty = true;
+}
+
+Result<> Log::write_transaction_indexes() {
+    for (const auto& segment : files_.segments)
+        if (segment->transactions_dirty) MOLDAU_CHECK(segment->transaction_index().complete());
+    return {};
 }
 
 void Log::assign_epoch(LeaderEpoch epoch, Offset start_offset) {
@@ -153,16 +175,18 @@ void Log::assign_epoch(LeaderEpoch epoch, Offset start_offset) {
 
 void Log::write_back_if_due() {
     Segment& segment = active();
-    const std::uint64_t due = segment.size_bytes() - segment.written_back;
     // The next sync of the journal waits until the device has stored this too.
     constexpr std::int64_t max_bytes_beside_journal = 256 << 10;
     const bool is_journaled = journal.has_entries() && files_.unflushed_bytes() < max_bytes_beside_journal / 4;
     const std::int64_t limit = std::min(config_.write_back_bytes, is_journaled ? max_bytes_beside_journal : INT64_MAX);
-    if (due < static_cast<std::uint64_t>(limit)) return;
+    // The kernel writes a partly filled page again with the next batch, and a folio with all its pages.
+    const auto piece = static_cast<std::uint64_t>(std::clamp<std::int64_t>(limit, 1, max_bytes_beside_journal));
+    const std::uint64_t end = segment.written_bytes() / piece * piece;
+    if (std::cmp_less(end - std::min(end, segment.written_back), limit)) return;
     auto file = segment.file();
     if (!file) return;
-    (*file)->write_back(segment.written_back, due);
-    segment.written_back = segment.size_bytes();
+    (*file)->write_back(segment.written_back, end - segment.written_back);
+    segment.written_back = end;
 }
 
 Result<> Log::roll(Timestamp now) {
@@ -172,6 +196,8 @@ Result<> Log::roll(Timestamp now) {
 }
 
 Result<> Log::roll_at(Offset base, Timestamp now, bool precedes_append) {
+    write_gathered();
+    if (files_.failure) return std::unexpected(*files_.failure);
     files_.settled = false;
     Segment& old = active();
     // An empty segment that begins too early for the next batch.
@@ -211,8 +237,39 @@ Result<> Log::roll_at(Offset base, Timestamp now, bool precedes_append) {
     return {};
 }
 
+// Only a recovery point relies on indexes, so the producers that wait for the flush after a roll do not wait for them.
+Result<> Log::add_dirty_segments(FlushJob& job, bool with_indexes) {
+    // Dirty segments come last, except those whose indexes a start has rebuilt: a checkpoint looks at all. Marks are
+    // cleared only once all files are open; otherwise the next flush would prove too much.
+    auto dirty_end = files_.segments.rbegin();
+    for (; dirty_end != files_.segments.rend(); ++dirty_end) {
+        Segment& segment = **dirty_end;
+        const bool is_active = dirty_end == files_.segments.rbegin();
+        if (job.kind == FlushKind::data && !is_active && !segment.dirty && !segment.index_dirty) break;
+        if (!segment.dirty) continue;
+        auto file = segment.file();
+        if (!file && is_shortage(file.error())) return std::unexpected(std::move(file).error());
+        if (!file) return files_.broken(std::move(file).error());
+        job.files.insert(job.files.begin(), std::move(*file));
+    }
+    for (auto each = files_.segments.rbegin(); each != dirty_end; ++each) {
+        Segment& segment = **each;
+        job.first_dirty = segment.base();
+        segment.dirty = false;
+        if (!with_indexes) continue;
+        if (segment.index_dirty) {
+            job.index_paths.push_back(segment.path(suffix::index));
+            job.index_paths.push_back(segment.path(suffix::time_index));
+        }
+        if (segment.transactions_dirty) job.index_paths.push_back(segment.path(suffix::txn_index));
+        segment.index_dirty = segment.transactions_dirty = false;
+    }
+    return {};
+}
+
 Result<FlushJob> Log::begin_flush(FlushKind kind, JournalToken next_token) {
     MOLDAU_ASSERT(!flush_in_flight());
+    write_gathered();
     if (files_.failure) return std::unexpected(*files_.failure);
     if (truncation_unsynced_) {
         if (auto prepared = prepare_truncation_flush(); !prepared) return files_.not_done(std::move(prepared).error());
@@ -226,36 +283,13 @@ Result<FlushJob> Log::begin_flush(FlushKind kind, JournalToken next_token) {
     if (kind == FlushKind::checkpoint) {
         active().dirty |= active().cut_back;
         auto written = active().finish_indexes();
+        if (written) written = write_transaction_indexes();
         if (!written && !is_shortage(written.error())) return files_.broken(std::move(written).error());
         // A full disk has no room for a checkpoint; the records are made durable all the same.
         if (!written) job.kind = FlushKind::data;
         retention.on_checkpoint(written ? std::nullopt : std::optional(std::move(written).error()));
     }
-    // Dirty segments come last, except those whose indexes a start has rebuilt: a checkpoint looks at all. Marks are
-    // cleared only once all files are open; otherwise the next flush would prove too much.
-    auto dirty_end = files_.segments.rbegin();
-    for (; dirty_end != files_.segments.rend(); ++dirty_end) {
-        Segment& segment = **dirty_end;
-        const bool is_active = dirty_end == files_.segments.rbegin();
-        if (kind == FlushKind::data && !is_active && !segment.dirty && !segment.index_dirty) break;
-        if (!segment.dirty) continue;
-        if (auto written = segment.transaction_index().complete(); !written)
-            return files_.not_done(std::move(written).error());
-        auto file = segment.file();
-        if (!file && is_shortage(file.error())) return std::unexpected(std::move(file).error());
-        if (!file) return files_.broken(std::move(file).error());
-        job.files.insert(job.files.begin(), std::move(*file));
-    }
-    for (auto each = files_.segments.rbegin(); each != dirty_end; ++each) {
-        Segment& segment = **each;
-        job.first_dirty = segment.base();
-        if (segment.index_dirty) {
-            job.index_paths.push_back(segment.path(suffix::index));
-            job.index_paths.push_back(segment.path(suffix::time_index));
-        }
-        if (segment.transactions_dirty) job.index_paths.push_back(segment.path(suffix::txn_index));
-        segment.dirty = segment.index_dirty = segment.transactions_dirty = false;
-    }
+    MOLDAU_CHECK(add_dirty_segments(job, job.kind == FlushKind::checkpoint || truncation_unsynced_));
     files_.snapshots.add_deferred_to(job);
     if (job.kind == FlushKind::checkpoint) {
         files_.snapshots.add_to(job, producers_, active().base());
@@ -263,7 +297,7 @@ Result<FlushJob> Log::begin_flush(FlushKind kind, JournalToken next_token) {
     }
     job.marker = journal.plan_marker_change(kind, next_token);
     if (epochs_dirty_) job.epochs = {files_.path_of(LeaderEpochCache::file_name), copy_of_text(epochs_.encode())};
-    job.sync_directory = files_.directory_dirty;
+    job.sync_directory = files_.directory_dirty || !job.index_paths.empty();
     epochs_dirty_ = files_.directory_dirty = false;
     files_.job_in_flight = true;
     return job;
@@ -311,6 +345,8 @@ void Log::finish_flush(FlushJob job, const Result<FlushOutcome>& outcome) {
 }
 
 void Log::finish_journal_flush(const JournalFlush& flush, const Result<>& outcome) {
+    // Apache Kafka knows no journal, and must find each acknowledged batch after kill -9.
+    if (active().base() == flush.end.segment_base && active().written_bytes() < flush.end.position) write_gathered();
     if (journal.end_flush(outcome) && flush.truncations == truncations_)
         advance_durable_end(flush.covers_to, flush.end);
 }

@@ -105,6 +105,9 @@ void LogFiles::check_invariants(Offset log_end) const {
     MOLDAU_ASSERT(std::ranges::adjacent_find(segments, std::greater_equal(), &Segment::base) == segments.end());
     const Segment& last = active();
     MOLDAU_ASSERT(last.size_bytes() == 0 ? last.base() <= log_end : last.base() < log_end);
+    MOLDAU_ASSERT(last.flushed_bytes <= last.written_bytes());
+    MOLDAU_ASSERT(last.dirty || last.written_bytes() == last.size_bytes());
+    for (const auto& each : segments) MOLDAU_ASSERT(each.get() == &last || each->written_bytes() == each->size_bytes());
     for (const RecentBatch& batch : recent) {
         if (batch.base == no_offset) continue;
         MOLDAU_ASSERT(last.base() <= batch.base && batch.last < log_end);

@@ -24,6 +24,7 @@ Result<> Log::rebuild_producers(Timestamp now, bool replay_without_snapshot, Off
 }
 
 void Log::set_config(const LogConfig& config) {
+    write_gathered();  // the topic may no longer wait for flushes
     if (has_remote_part(config.tiering) && !has_remote_part(config_.tiering))
         epochs_dirty_ |= restore_first_epochs(epochs_, files_.segments, log_start_, files_.scratch);
     const Offset table_end = config_.has_table ? config_.table_end : Offset(0);

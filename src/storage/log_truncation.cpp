@@ -126,6 +126,7 @@ Result<> Log::prepare_truncation_flush() {
     Segment& segment = active();
     MOLDAU_CHECK(segment.write_indexes());
     MOLDAU_CHECK(segment.transaction_index().trim());
+    MOLDAU_CHECK(write_transaction_indexes());
     segment.dirty = segment.index_dirty = segment.transactions_dirty = true;
     files_.directory_dirty = epochs_dirty_ = true;
     return {};

@@ -42,6 +42,12 @@ Result<> Segment::adopt_indexes(std::uint64_t index_bytes, std::uint64_t time_in
 }
 
 Result<std::shared_ptr<runtime::File>> Segment::file() {
+    auto open = open_file();
+    if (open && gathered_.size_bytes() > 0) MOLDAU_CHECK(gathered_.write(**open, size_));
+    return open;
+}
+
+Result<std::shared_ptr<runtime::File>> Segment::open_file() {
     if (auto open = file_.get()) return open;  // without making up its name
     return file_.open(disk_, path(suffix::log), runtime::OpenMode::read_write);
 }
@@ -65,12 +71,21 @@ Result<> Segment::write(std::span<const ByteView> parts, std::uint64_t bytes, bo
     auto written = log_file->write_at(parts, size_);
     if (!written) {
         if (auto cut = log_file->truncate(size_); !cut) *broken = true;
+        gathered_.on_truncation();
         dirty = cut_back = true;
         return written;
     }
     size_ += bytes;
     dirty = true;
     return {};
+}
+
+bool Segment::gather(ByteView batch, const BufferOwner& owner, std::uint64_t max_segment_bytes) {
+    const auto log_file = gathered_.is_full() ? file() : open_file();
+    if (!log_file || !gathered_.add(**log_file, size_, batch, owner, max_segment_bytes)) return false;
+    size_ += batch.size();
+    dirty = true;
+    return true;
 }
 
 void Segment::note(const protocol::BatchView& batch, std::uint64_t position, std::uint64_t size_bytes,
@@ -257,6 +272,7 @@ std::shared_ptr<VerifiedRanges> Segment::verified() {
 
 Result<> Segment::truncate(std::uint64_t size, Offset end) {
     MOLDAU_TRY(log_file, file());
+    gathered_.on_truncation();
     MOLDAU_CHECK(log_file->truncate(size));
     size_ = size;
     written_back = std::min(written_back, size);

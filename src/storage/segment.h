@@ -13,6 +13,7 @@
 #include <moldau/storage/slice_check.h>
 
 #include "batch_scanner.h"
+#include "gathered_batches.h"
 #include "offset_index.h"
 #include "time_index.h"
 #include "transaction_index.h"
@@ -54,7 +55,8 @@ class Segment {
     /// Takes over a log file of that size: index entries are appended by note().
     void adopt_log(std::uint64_t log_bytes) { size_ = written_from_ = log_bytes; }
 
-    /// The log file, opened when it was not. Shared with whoever still sends from it.
+    /// The log file, opened when it was not. Shared with whoever still sends from it. Writes the gathered batches first,
+    /// so the file has size_bytes() for every user.
     Result<std::shared_ptr<runtime::File>> file();
     /// Gives descriptors back; the next use opens them again.
     void release_files();
@@ -63,6 +65,11 @@ class Segment {
 
     /// Writes behind the end. On failure the file is as before, or `*broken` is set. Requires: active.
     Result<> write(std::span<const ByteView> parts, std::uint64_t bytes, bool* broken);
+    /// Appends the batch without a write. Returns false if write() has to take it. Requires: active.
+    bool gather(ByteView batch, const BufferOwner& owner, std::uint64_t max_segment_bytes);
+    /// Returns the size without the gathered batches.
+    std::uint64_t written_bytes() const { return size_ - gathered_.size_bytes(); }
+    const BufferOwner* owner_of_gathered(ByteView last_batch) const { return gathered_.owner_of(last_batch); }
     /// Enters a batch that stands at `position` into timestamps and indexes. Requires: active; batches in order.
     void note(const protocol::BatchView& batch, std::uint64_t position, std::uint64_t size_bytes,
               std::int32_t index_interval_bytes);
@@ -134,6 +141,7 @@ class Segment {
     std::uint64_t written_back = 0;   ///< up to where writeback was asked for
 
  private:
+    Result<std::shared_ptr<runtime::File>> open_file();
     Result<std::optional<BatchPlace>> find_from(std::uint64_t position, Offset offset, Bytes& scratch);
     Result<TimeIndex::Entry> largest_timestamp_from(std::uint64_t position, Bytes& scratch);
 
@@ -146,6 +154,7 @@ class Segment {
     std::uint64_t written_from_ = 0;            // this process has written all from there on
     std::shared_ptr<VerifiedRanges> verified_;  // of what is before; null until the first check
     CachedFile file_{&dirty};
+    GatheredBatches gathered_;  // only while it is dirty
     OffsetIndex offset_index_;
     TimeIndex time_index_;
     TransactionIndex transaction_index_;

@@ -88,7 +88,7 @@ void SnapshotSet::on_synced(Offset end) {
 
 void SnapshotSet::remove(Offset end) {
     offsets_.erase(end);
-    if (const Result<> removed = runtime::remove_if_exists(disk_, path_of(end)); !removed)
+    if (const Result<> removed = runtime::remove_without_waiting(disk_, path_of(end)); !removed)
         log::warn("{}: a producer snapshot that is not needed stays: {}", directory_, removed.error().message);
 }
 

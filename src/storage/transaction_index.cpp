@@ -60,12 +60,10 @@ Result<> TransactionIndex::append(std::span<const CompletedTransaction> transact
     return {};
 }
 
-Result<> TransactionIndex::note(const CompletedTransaction& transaction) {
+void TransactionIndex::note(const CompletedTransaction& transaction) {
     unwritten_.resize(unwritten_.size() + entry_bytes);
     encode(transaction, unwritten_.data() + unwritten_.size() - entry_bytes);
     ++count_;
-    auto written = complete();
-    return !written && is_shortage(written.error()) ? Result<>{} : written;
 }
 
 Result<> TransactionIndex::complete() {

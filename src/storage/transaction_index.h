@@ -35,9 +35,9 @@ class TransactionIndex {
     /// Appends transactions in the order of their markers.
     Result<> append(std::span<const CompletedTransaction> transactions);
     Result<> append(const CompletedTransaction& transaction) { return append(std::span(&transaction, 1)); }
-    /// The same for a transaction whose marker is in the log already: what finds no room is kept for complete().
-    Result<> note(const CompletedTransaction& transaction);
-    /// Writes what found no room. Errors: no_space, no_descriptors, io.
+    /// The same for a transaction whose marker is in the log already. It stays in memory until complete().
+    void note(const CompletedTransaction& transaction);
+    /// Writes what was noted. Errors: no_space, no_descriptors, io.
     Result<> complete();
     /// Whether a transaction whose marker is at `marker` is still to be entered.
     Result<bool> ends_before(Offset marker);
@@ -82,7 +82,7 @@ class TransactionIndex {
     std::string path_;
     Offset base_;
     std::size_t count_ = 0;
-    Bytes unwritten_;  ///< the last entries, which found no room
+    Bytes unwritten_;  ///< the last entries, which the file lacks
     CachedFile file_;
 };
 

@@ -47,6 +47,8 @@ class RecordingFile final : public runtime::File {
     }
     Result<std::uint64_t> size() const override { return inner_->size(); }
     void write_back(std::uint64_t position, std::uint64_t size) override { inner_->write_back(position, size); }
+    bool bypass_cache() override { return inner_->bypass_cache(); }
+    bool reserve(std::uint64_t position, std::uint64_t size) override { return inner_->reserve(position, size); }
     int descriptor() const override { return inner_->descriptor(); }
 
  private:

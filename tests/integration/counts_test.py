@@ -1,8 +1,10 @@
 #!/usr/bin/env python3
 """System calls on the hot path, counted from outside: bounds that do not depend on how fast the machine is."""
 
+import os
 import pathlib
 import ssl
+import subprocess
 import unittest
 
 from integration import broker, create_topic  # first: it says where the others are
@@ -15,6 +17,7 @@ REQUESTS = 200
 TOPIC = "counted"
 LOG = f"/{TOPIC}-0/00000000000000000000.log"
 JOURNAL = "/.moldau-journal-"
+GATHERING = ("ext2/ext3", "xfs", "tmpfs")  # as stat names the file systems that can reserve room
 SOCKET_CALLS = ("recvfrom", "recvmsg", "sendto", "sendmsg", "sendfile", "read", "write", "readv", "writev")
 WRITES = ("pwrite64", "pwritev", "pwritev2")
 READS = ("pread64", "preadv", "preadv2")
@@ -48,6 +51,16 @@ class Counts(unittest.TestCase):
         print(f"{self.id().rpartition('.')[2]}: {found}")
         return found
 
+    def file_system(self):
+        return subprocess.check_output(["stat", "-f", "-c", "%T", self.broker.data], text=True).strip()
+
+    def test_the_journal_bypasses_the_page_cache(self):
+        process = pathlib.Path(f"/proc/{self.broker.server.process.pid}")
+        (journal,) = (link.name for link in (process / "fd").iterdir() if JOURNAL in str(link.resolve()))
+        flags = int((process / "fdinfo" / journal).read_text().split()[3], 8)
+        self.assertEqual(flags & os.O_DIRECT == 0, "rejects direct writes" in self.broker.log_path.read_text())
+        self.assertTrue(flags & os.O_DIRECT or self.file_system() not in ("ext2/ext3", "xfs"))
+
     def produce_all(self, acks):
         for _ in range(REQUESTS):
             self.connection.produce(TOPIC, self.batch, acks=acks)
@@ -67,6 +80,7 @@ class Counts(unittest.TestCase):
 
     def test_produces_that_come_together_share_their_calls(self):
         body = wire.produce_body(TOPIC, [(0, self.batch)])
+        self.connection.produce(TOPIC, wire.record_batch([bytes(500_000)]))  # a tiny segment reserves no room to gather
 
         def work():
             numbers = [self.connection.next_id() for _ in range(REQUESTS)]
@@ -76,7 +90,8 @@ class Counts(unittest.TestCase):
                 wire.produced(self.connection.answer(number))
 
         found = self.counted(work)
-        self.assertLessEqual(found["appends"], REQUESTS)
+        self.assertLessEqual(found["appends"], REQUESTS // 2 if self.file_system() in GATHERING else REQUESTS)
+        self.assertLessEqual(found["reads"], 5)
         self.assertLessEqual(found["syncs"], REQUESTS // 4)
         self.assertLessEqual(found["socket calls"], REQUESTS // 2)
 

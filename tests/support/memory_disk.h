@@ -29,6 +29,7 @@ class MemoryDisk : public Disk {
     std::string fail_open_of;      ///< of this path
     Errc open_failure = Errc::io;  ///< what that is
     bool fail_write = false;
+    bool can_reserve = false;
     int rename_without_room = 0;            ///< the n-th from now finds no room
     std::size_t max_open_files = SIZE_MAX;  ///< opens beyond it fail with no_descriptors
     std::string fail_rename_of;             ///< of this path
@@ -242,6 +243,7 @@ class MemoryDisk : public Disk {
             disk_.post_blocking(*new detail::CallWork<SyncCall, Result<>>(SyncCall{this}, home, std::move(handler)));
         }
         void write_back(std::uint64_t, std::uint64_t) override {}
+        bool reserve(std::uint64_t, std::uint64_t) override { return disk_.can_reserve; }
 
      private:
         struct SyncCall {

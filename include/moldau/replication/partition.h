@@ -105,6 +105,8 @@ struct AppendRequest {
     const AppendOutcome* veto = nullptr;
     /// The result for these records, if a worker has validated them. The append takes it.
     protocol::ValidationResult* validated = nullptr;
+    /// Of the records' buffer, if the log may keep it until the batch is durable.
+    storage::BufferOwner owner = {};
 };
 
 /// Ends a producer's transaction in a partition.
@@ -341,7 +343,8 @@ class Partition {
                         const AppendRequest& request) const;
     AppendOutcome refuse_request(AppendVerdict verdict, ByteView records);
     AppendOutcome repeat_outcome(const storage::ProducerBatch& original, bool acks_all);
-    AppendOutcome write(ByteView records, const protocol::ValidatedBatch& validated, bool acks_all, Timestamp now);
+    AppendOutcome write(ByteView records, const protocol::ValidatedBatch& validated, bool acks_all, Timestamp now,
+                        const storage::BufferOwner& owner = {});
     /// Goes on as the leader of a copy whose log was truncated.
     void restart_leadership();
     AppendOutcome refuse_read_only() const;

@@ -47,6 +47,15 @@ class File {
     /// Asks the system to begin writing a range to the device, without waiting. Makes nothing durable.
     virtual void write_back(std::uint64_t position, std::uint64_t size) = 0;
 
+    static constexpr std::size_t direct_block_bytes = 4096;
+    /// Lets later writes go to the device without a copy in the page cache. They must then cover whole blocks, and they
+    /// wait for the device. Only a sync makes them durable. Returns false where the file system cannot do that.
+    virtual bool bypass_cache() { return false; }
+
+    /// Takes the space for a range beyond the end, so that writes into it cannot find the disk full. The size stays,
+    /// and a truncation gives the space back. Returns false without room, and where the file system promises nothing.
+    virtual bool reserve(std::uint64_t /*position*/, std::uint64_t /*size*/) { return false; }
+
     /// The system's descriptor for Stream::send_file; −1 where there is none.
     virtual int descriptor() const { return -1; }
 };

@@ -14,4 +14,12 @@ inline Result<> remove_if_exists(Disk& disk, const std::string& path) {
     return removed;
 }
 
+/// The same for a shard. The name is gone at once, but the I/O pool frees the blocks, which may wait for the device.
+inline Result<> remove_without_waiting(Disk& disk, const std::string& path) {
+    auto file = disk.open(path, OpenMode::read);
+    Result<> removed = remove_if_exists(disk, path);
+    if (file) discard(disk, *std::move(file));
+    return removed;
+}
+
 }  // namespace moldau::runtime

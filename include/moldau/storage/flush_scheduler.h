@@ -81,7 +81,7 @@ class FlushScheduler {
     };
 
     struct Staged {
-        Bytes entries;
+        JournalEntries entries;
         std::size_t appends = 0;
         std::vector<JournaledLog> logs;
     };

@@ -1,6 +1,9 @@
 #pragma once
 // The journal of a log directory: one sync makes small appends to many logs durable (ADR 0013). It fills two files in
 // turn. The node owns it, all shards use it, and it writes on one thread at a time.
+//
+// It writes whole blocks, past the page cache (ADR 0018). A power cut may keep any sectors of such a write. So wherever
+// a block holds bytes that still count, the write repeats them unchanged.
 
 #include <array>
 #include <atomic>
@@ -14,6 +17,7 @@
 #include <moldau/runtime/disk.h>
 #include <moldau/runtime/guarded.h>
 #include <moldau/runtime/wakeup.h>
+#include <moldau/storage/journal_entries.h>
 #include <moldau/storage/journal_format.h>
 #include <moldau/storage/journal_linger.h>
 
@@ -54,11 +58,11 @@ class Journal : public std::enable_shared_from_this<Journal> {
     void subscribe(runtime::Shard& home, OnSwitch on_switch);
     /// Makes the encoded entries of so many `appends` durable, together with all others that wait. `done` is called on
     /// `home`, in the order of the submissions.
-    void submit(Bytes entries, std::size_t appends, runtime::Shard& home, Done done);
+    void submit(JournalEntries entries, std::size_t appends, runtime::Shard& home, Done done);
 
  private:
     struct Submission {
-        Bytes entries;
+        JournalEntries entries;
         std::size_t appends;
         runtime::Shard* home;
         Done done;
@@ -76,7 +80,9 @@ class Journal : public std::enable_shared_from_this<Journal> {
     };
     struct File {
         std::unique_ptr<runtime::File> handle;
+        bool is_direct = false;
         bool has_durable_name = false;
+        Bytes first_block;  ///< as the file has it
         std::uint64_t size_bytes = 0;
         std::weak_ptr<const std::uint64_t> pins;
     };
@@ -89,6 +95,11 @@ class Journal : public std::enable_shared_from_this<Journal> {
     bool take_group();
     void linger(const JournalLinger::Wait& wait);
     Result<Pin> write_group();
+    /// Writes `last_block_` and `parts_` as whole blocks, and syncs them.
+    Result<> append_parts(File& file);
+    std::uint64_t whole_blocks(std::uint64_t bytes) const {
+        return (bytes + block_bytes_ - 1) / block_bytes_ * block_bytes_;
+    }
     /// Writes zeros until the file has at least `size_bytes`, because a sync of overwritten blocks changes no metadata.
     Result<> grow(File& file, std::uint64_t size_bytes);
     /// Begins the next generation in the other file, with room for a group of `group_bytes`.
@@ -96,6 +107,7 @@ class Journal : public std::enable_shared_from_this<Journal> {
 
     runtime::Disk& disk_;
     const JournalOptions options_;
+    const std::size_t block_bytes_;  // 1 if the journal is too small for direct writes
 
     runtime::Guarded<Shared> shared_;
     runtime::Wakeup gathered_;
@@ -110,6 +122,7 @@ class Journal : public std::enable_shared_from_this<Journal> {
     JournalGroupId next_;
     Pin current_;  // null before the first group
     std::uint64_t position_ = 0;
+    Bytes last_block_;  // the bytes from the last boundary of blocks to `position_`
     std::optional<Error> failure_;
 };
 

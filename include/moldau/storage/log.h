@@ -125,7 +125,12 @@ class Log {
     /// where clients sent them. One write for all that go into a segment. `now`: wall time. On failure log_end() tells
     /// how far it came: whole batches, and nothing of the others is left. Errors: invalid when offsets do not rise;
     /// would_block while has_unsynced_truncation(); no_space; io. Messages of formats v0 and v1 count as batches.
-    Result<> append(std::span<const ByteView> batches, Timestamp now);
+    ///
+    /// With the `owner` of a single batch, the log may *gather* it while a flush is in flight: the batch stays in its
+    /// buffer until it is read, or at the latest until it becomes durable. Requires: a flush of it is asked for next.
+    Result<> append(std::span<const ByteView> batches, Timestamp now, const BufferOwner& owner = {});
+    /// Lets the segment have all batches, so that they survive the end of the process. Sets failure() if it cannot.
+    void write_gathered();
 
     /// Notes that `epoch` begins at the log's end, before its first batch does.
     void assign_epoch(LeaderEpoch epoch, Offset start_offset);
@@ -214,11 +219,15 @@ class Log {
 
     // append
     bool fits(const protocol::BatchView& batch, const Pending& pending, Timestamp now);
-    Result<> append_to_active(std::span<const ByteView> batches, std::uint64_t bytes, Timestamp now);
+    Result<> append_to_active(std::span<const ByteView> batches, std::uint64_t bytes, Timestamp now, const BufferOwner& owner);
+    Result<> write_to_active(std::span<const ByteView> batches, std::uint64_t bytes);
     void note_appended(const protocol::BatchView& batch, std::uint64_t position, Timestamp now);
     Result<> roll_at(Offset base, Timestamp now, bool precedes_append = false);
     void write_back_if_due();
     void note_aborted(const CompletedTransaction& transaction);
+    Result<> write_transaction_indexes();
+    /// Moves what the segments lack into the job. `with_indexes`: also those of closed segments and of transactions.
+    Result<> add_dirty_segments(FlushJob& job, bool with_indexes);
     void advance_durable_end(Offset offset, SegmentPosition end);
 
     // read

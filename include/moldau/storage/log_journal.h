@@ -3,6 +3,7 @@
 // token is that of a marker file in the log's directory. So a new marker revokes all earlier entries at once.
 
 #include <moldau/storage/flush_job.h>
+#include <moldau/storage/journal_entries.h>
 #include <moldau/storage/log_files.h>
 
 namespace moldau::storage {
@@ -17,14 +18,14 @@ class LogJournal {
     bool can_flush(std::size_t max_bytes) const;
     /// Adds that copy to `entries`; nullopt if it cannot be read. Requires: can_flush().
     /// `appended`: the batches of the last append, if they are at hand, which saves a read.
-    std::optional<JournalFlush> begin_flush(Bytes& entries, std::span<const ByteView> appended = {});
+    std::optional<JournalFlush> begin_flush(JournalEntries& entries, std::span<const ByteView> appended = {});
     /// Returns whether the next flush by the journal would cover exactly `appended`, and have to read them.
     bool would_read_back(std::span<const ByteView> appended) const;
     bool is_flushing() const { return flushes_ > 0; }
 
     // For the log.
     bool has_marker() const { return token_ != JournalToken::none; }
-    void keep_copy(std::span<const ByteView> batches, std::uint64_t bytes);
+    void keep_copy(std::span<const ByteView> batches, std::uint64_t bytes, bool are_gathered);
     /// Returns whether the oldest flush in flight has made its bytes durable.
     bool end_flush(const Result<>& outcome);
     /// A FlushJob begins, and covers the kept copy.

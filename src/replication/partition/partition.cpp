@@ -189,6 +189,7 @@ void Partition::set_config(const PartitionConfig& config, const storage::LogConf
     config_ = config;
     share_validator_config();
     log_->set_config(log_config);
+    if (log_->failure()) return on_durable();
     core_.set_flush_before_commit(config.flush_before_commit);
     on_followers();
     on_progress();

@@ -12,6 +12,8 @@ namespace {
 using protocol::ErrorCode;
 
 constexpr std::size_t max_copied_batch_bytes = 2048;
+/// Logs reserve space for the batches that they gather. They must not take the last of the disk for that.
+constexpr std::size_t least_room_to_gather = 64 << 20;
 
 class CopiedBatch final : public runtime::FileInMemory {
  public:
@@ -80,7 +82,7 @@ AppendOutcome Partition::append(MutableBytes records, const AppendRequest& reque
     if (judge_batch(facts) == AppendVerdict::gap) facts.leaves_gap = expects_gap(batch);
     switch (const AppendVerdict verdict = judge_batch(facts)) {
         case AppendVerdict::append:
-            return write(records, *validated, request.acks_all, context.now);
+            return write(records, *validated, request.acks_all, context.now, request.owner);
         case AppendVerdict::duplicate:
             return repeat_outcome(check.original, request.acks_all);
         case AppendVerdict::too_large:
@@ -139,6 +141,9 @@ AppendOutcome Partition::refuse_request(AppendVerdict verdict, ByteView records)
 
 AppendOutcome Partition::repeat_outcome(const storage::ProducerBatch& original, bool acks_all) {
     const Offset end = original.last_offset + 1;
+    // The original may still wait for its flush, but this retry is acknowledged at once.
+    if (!acks_all) log_->write_gathered();
+    if (log_->failure()) return {.error = ErrorCode::kafka_storage_error};
     // The original may have come with acks=1, and nobody has waited for the disk yet.
     if (acks_all && core_.acknowledged_end() < end) tools_.flusher.flush_now(*log_);
     return {.base_offset = original.first_offset(),
@@ -148,14 +153,17 @@ AppendOutcome Partition::repeat_outcome(const storage::ProducerBatch& original, 
 }
 
 AppendOutcome Partition::write(ByteView records, const protocol::ValidatedBatch& validated, bool acks_all,
-                               Timestamp now) {
+                               Timestamp now, const storage::BufferOwner& owner) {
     const protocol::BatchView batch = validated.batch();
     const Offset log_start = log_->log_start();
     const Offset first = log_->log_end();
     followers().on_append(first);
     const ByteView batches[] = {batch.bytes()};
     const std::size_t segments = log_->files().segment_count();
-    if (const auto appended = log_->append(batches, now); !appended) {
+    // Nobody learns of such a batch before its flush, except by reading it. A recompressed one has another buffer.
+    const bool may_gather = acks_all && config_.flush_before_commit && batch.bytes().data() == records.data() &&
+                            tools_.directory->has_room(false, least_room_to_gather);
+    if (const auto appended = may_gather ? log_->append(batches, now, owner) : log_->append(batches, now); !appended) {
         log::warn("cannot append to {}-{}: {}", log_->name().topic, log_->name().partition, appended.error().message);
         if (log_->failure()) {
             on_durable();

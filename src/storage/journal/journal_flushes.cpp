@@ -51,7 +51,7 @@ bool FlushScheduler::stage(Log& log, Entry& entry, std::span<const ByteView> app
     if (!may_journal(log, entry)) return false;
     // Submissions tend to be alike, and growing would copy the bytes again.
     if (staged_.logs.empty()) {
-        staged_.entries.reserve(std::min(last_submission_bytes_, max_reserved_bytes) * 9 / 8);
+        staged_.entries.copied.reserve(std::min(last_submission_bytes_, max_reserved_bytes) * 9 / 8);
         staged_.logs.reserve(journal_queue_.size());
     }
     const std::optional<JournalFlush> flush = log.journal.begin_flush(staged_.entries, appended);
@@ -75,7 +75,8 @@ void FlushScheduler::submit_queued() {
     start_queued();
     Staged staged = std::exchange(staged_, {});
     if (staged.logs.empty()) return;
-    const std::size_t size = last_submission_bytes_ = staged.entries.size();
+    last_submission_bytes_ = staged.entries.copied.size();
+    const std::size_t size = staged.entries.size();
     submitted_bytes_ += size;
     journal_->submit(std::move(staged.entries), staged.appends, shard_,
                      [this, alive = alive_, logs = std::move(staged.logs), size](const Result<Journal::Pin>& pin) {
@@ -145,7 +146,10 @@ void FlushScheduler::admit_upkeep() {
         entry.upkeep = Upkeep::admitted;
         ++admitted_upkeep_;
         entry.must_sync = true;
-        entry.checkpoint_due = !checkpoint_can_wait(log, entry);
+        // A busy journal changes its file several times a second. A sync of the segment frees it, and costs far less.
+        const bool is_recent = shard_.now() - std::min(entry.changed_at, shard_.now()) < config_.checkpoint_delay / 2;
+        entry.checkpoint_due = !is_recent && !checkpoint_can_wait(log, entry);
+        if (!entry.checkpoint_due) note_change(log, entry);
         enqueue(log, entry);
     }
 }

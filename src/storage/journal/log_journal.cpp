@@ -18,10 +18,10 @@ bool LogJournal::can_flush(std::size_t max_bytes) const {
            files_.segments.back()->size_bytes() <= UINT32_MAX;
 }
 
-void LogJournal::keep_copy(std::span<const ByteView> batches, std::uint64_t bytes) {
+void LogJournal::keep_copy(std::span<const ByteView> batches, std::uint64_t bytes, bool are_gathered) {
     // Every log may hold so much while nobody waits for its records.
     constexpr std::size_t max_copy_bytes = 4096;
-    if (token_ == JournalToken::none || copy_.size() + bytes > max_copy_bytes) {
+    if (token_ == JournalToken::none || copy_.size() + bytes > max_copy_bytes || (are_gathered && copy_.empty())) {
         copy_ = Bytes();
         return;
     }
@@ -35,28 +35,32 @@ bool LogJournal::would_read_back(std::span<const ByteView> appended) const {
     return copy_.empty() && !appended.empty() && end == segment.size_bytes();
 }
 
-std::optional<JournalFlush> LogJournal::begin_flush(Bytes& entries, std::span<const ByteView> appended) {
+std::optional<JournalFlush> LogJournal::begin_flush(JournalEntries& entries, std::span<const ByteView> appended) {
     MOLDAU_ASSERT(can_flush(SIZE_MAX) && files_.active().dirty);
     MOLDAU_ASSERT(appended.empty() || would_read_back(appended));
     const std::uint64_t position = flushes_ > 0 ? submitted_bytes_ : files_.active().flushed_bytes;
     const std::size_t size = files_.active().size_bytes() - position;
-    const std::size_t start = entries.size();
-    entries.resize(start + JournalEntry::header_bytes);
+    Bytes& copied = entries.copied;
+    const std::size_t start = copied.size();
+    copied.resize(start + JournalEntry::header_bytes);
+    const BufferOwner* owner = appended.size() == 1 ? files_.active().owner_of_gathered(appended.front()) : nullptr;
     if (const Bytes kept = std::exchange(copy_, {}); kept.size() == size) {
-        entries.insert(entries.end(), kept.begin(), kept.end());
+        copied.insert(copied.end(), kept.begin(), kept.end());
+    } else if (owner != nullptr) {
+        entries.borrow(appended.front(), *owner);
     } else if (!appended.empty()) {
-        for (const ByteView batch : appended) entries.insert(entries.end(), batch.begin(), batch.end());
+        for (const ByteView batch : appended) copied.insert(copied.end(), batch.begin(), batch.end());
     } else {
-        entries.resize(entries.size() + size);
+        copied.resize(copied.size() + size);
         const auto file = files_.active().file();
-        if (!file || (*file)->read_at(MutableBytes(entries).last(size), position).value_or(0) != size) {
-            entries.resize(start);
+        if (!file || (*file)->read_at(MutableBytes(copied).last(size), position).value_or(0) != size) {
+            copied.resize(start);
             return std::nullopt;
         }
     }
-    const ByteView copy = ByteView(entries).last(size);
-    JournalEntry{token_, files_.active().base(), static_cast<std::uint32_t>(position), copy}.encode_header(
-        &entries[start]);
+    const ByteView records = owner != nullptr ? appended.front() : ByteView(copied).last(size);
+    JournalEntry{token_, files_.active().base(), static_cast<std::uint32_t>(position), records}.encode_header(
+        &copied[start]);
     has_entries_ = true;
     ++flushes_;
     submitted_bytes_ = files_.active().size_bytes();

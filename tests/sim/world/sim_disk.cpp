@@ -268,6 +268,7 @@ void SimDisk::settle(const InodePtr& directory, Survival survival) {
         }
         if (inode->content.unsynced_writes() > 0) simulation_.count("unsynced file at a crash");
         inode->content.crash(random_, survival);
+        inode->reserved_end = 0;
         used_bytes_ += inode->content.size();
     }
 }

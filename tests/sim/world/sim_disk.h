@@ -118,6 +118,7 @@ class SimDisk final : public runtime::Disk {
         bool has_name = false;  ///< counted in used_bytes_
         std::string path;       ///< where it was made or renamed to; for messages, traces and bad ranges
         FileContent content;
+        std::uint64_t reserved_end = 0;  ///< writes up to there find room, also on a full disk
         std::map<std::string, std::shared_ptr<Inode>> entries;
         std::map<std::string, std::shared_ptr<Inode>> durable_entries;
     };

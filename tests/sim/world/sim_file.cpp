@@ -17,7 +17,10 @@ Result<> SimFile::write_at(std::span<const ByteView> parts, std::uint64_t positi
     std::uint64_t total = 0;
     for (const ByteView part : parts) total += part.size();
     const std::uint64_t grows = std::max(content.size(), position + total) - content.size();
-    const bool fits = disk_.used_bytes_ + grows <= disk_.options_.capacity_bytes;
+    MOLDAU_ASSERT(!is_direct_ || (position % direct_block_bytes == 0 && total % direct_block_bytes == 0));
+    if (is_direct_) disk_.simulation_.count("direct write");
+    if (parts.size() > 1 && position + total <= inode_->reserved_end) disk_.simulation_.count("gathered write");
+    const bool fits = disk_.used_bytes_ + grows <= disk_.options_.capacity_bytes || position + total <= inode_->reserved_end;
     std::uint64_t left = total;
     if (!fits) {
         const std::uint64_t overwrites = total - std::min(grows, total);
@@ -75,6 +78,7 @@ Result<> SimFile::truncate(std::uint64_t size) {
     disk_.spend(disk_.options_.call);
     const std::uint64_t before = inode_->content.size();
     inode_->content.resize(size);
+    inode_->reserved_end = 0;
     disk_.resized(*inode_, before);
     disk_.simulation_.trace(EventKind::disk, disk_.incarnation_, inode_->path, before, size);
     return {};
@@ -114,6 +118,17 @@ void SimFile::async_sync(runtime::Shard& home, runtime::Handler<Result<>> handle
                 std::move(handler)(std::move(outcome));
             });
         });
+}
+
+bool SimFile::bypass_cache() {
+    return is_direct_ = disk_.random_.chance(800);
+}
+
+bool SimFile::reserve(std::uint64_t position, std::uint64_t size) {
+    disk_.spend(disk_.options_.call);
+    if (disk_.used_bytes_ + size > disk_.options_.capacity_bytes || disk_.random_.chance(20)) return false;
+    inode_->reserved_end = position + size;
+    return true;
 }
 
 void SimFile::write_back(std::uint64_t, std::uint64_t) {

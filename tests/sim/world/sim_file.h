@@ -20,6 +20,9 @@ class SimFile final : public runtime::File {
     Result<> sync() override;
     void async_sync(runtime::Shard& home, runtime::Handler<Result<>> handler) override;
     void write_back(std::uint64_t position, std::uint64_t size) override;
+    /// A crash tears direct writes as it does others: any of their sectors may survive.
+    bool bypass_cache() override;
+    bool reserve(std::uint64_t position, std::uint64_t size) override;
 
     /// The two ends of a sync, for whoever replays what a real file was asked: see FileContent.
     std::uint64_t sync_point() const { return inode_->content.sync_point(); }
@@ -31,6 +34,7 @@ class SimFile final : public runtime::File {
     SimDisk& disk_;
     SimDisk::InodePtr inode_;
     bool writable_;
+    bool is_direct_ = false;
 };
 
 class SimDirectoryLock final : public runtime::DirectoryLock {

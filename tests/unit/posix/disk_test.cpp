@@ -35,6 +35,36 @@ class PosixDiskTest : public testing::Test {
     std::string directory;
 };
 
+TEST_F(PosixDiskTest, DirectWriteTakesUnalignedPartsOfAnySize) {
+    constexpr std::size_t block = runtime::File::direct_block_bytes;
+    Bytes all(1200 * block);  // more than the buffer holds
+    for (std::size_t i = 0; i < all.size(); ++i) all[i] = static_cast<std::uint8_t>(i % 251);
+    const auto file = disk.open(path("a"), OpenMode::create_new).value();
+    file->bypass_cache();
+    const ByteView first[] = {ByteView(all).first(7), {}, ByteView(all).subspan(7, block - 7)};
+    const ByteView rest[] = {ByteView(all).subspan(block, 1001), ByteView(all).subspan(block + 1001)};
+    ASSERT_TRUE(file->write_at(first, 0));
+    ASSERT_TRUE(file->write_at(rest, block));
+    EXPECT_EQ(runtime::read_whole(disk, path("a")).value(), all);
+}
+
+TEST_F(PosixDiskTest, RejectedDirectWritePassesThroughThePageCache) {
+    const auto file = disk.open(path("a"), OpenMode::create_new).value();
+    file->bypass_cache();
+    const ByteView parts[] = {bytes_of("no block")};
+    ASSERT_TRUE(file->write_at(parts, 0));
+    EXPECT_EQ(text_of(runtime::read_whole(disk, path("a")).value()), "no block");
+}
+
+TEST_F(PosixDiskTest, ReservationKeepsTheSize) {
+    const auto file = disk.open(path("a"), OpenMode::create_new).value();
+    const bool is_reserved = file->reserve(0, 1 << 20);
+    struct stat status{};
+    ASSERT_EQ(::fstat(file->descriptor(), &status), 0);
+    EXPECT_EQ(status.st_size, 0);
+    EXPECT_EQ(status.st_blocks * 512 >= 1 << 20, is_reserved);
+}
+
 TEST_F(PosixDiskTest, WritesManyPartsAndReadsThemBack) {
     auto file = disk.open(path("a"), OpenMode::create_new);
     ASSERT_TRUE(file);

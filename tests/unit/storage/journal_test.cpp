@@ -13,6 +13,12 @@
 namespace moldau::storage {
 namespace {
 
+JournalEntries entries_of(Bytes bytes) {
+    JournalEntries entries;
+    entries.copied = std::move(bytes);
+    return entries;
+}
+
 using namespace std::chrono_literals;
 
 class JournalTest : public LogTest {
@@ -92,7 +98,7 @@ TEST_F(JournalTest, OverlappingFlushesOfALogShareASync) {
 }
 
 TEST_F(JournalTest, FlushAfterOneWithoutRoomMakesNothingDurable) {
-    Bytes entries;
+    JournalEntries entries;
     std::array<JournalFlush, 3> flushes;
     for (JournalFlush& flush : flushes) {
         ASSERT_TRUE(append());
@@ -113,6 +119,118 @@ TEST_F(JournalTest, TruncationVoidsAllFlushesInFlight) {
     cut_power();
     restart();
     EXPECT_EQ(log->log_end(), Offset(1));
+}
+
+TEST_F(JournalTest, AbortNeedsNoSyncOfItsOwnAndSurvivesAPowerCut) {
+    write_in_transaction(ProducerId(7));
+    append_durably();
+    const std::size_t before = disk.syncs;
+    abort(ProducerId(7));
+    scheduler->flush_now(*log);
+    settle();
+    EXPECT_EQ(disk.syncs - before, 1U);
+    EXPECT_FALSE(is_segment_synced());
+    cut_power();
+    restart();
+    const ReadRequest all{.from = Offset(0), .max_bytes = 1 << 20, .up_to = log->log_end()};
+    EXPECT_EQ(log->aborted_in(log->read(all).value(), all).value().size(), 1U);
+}
+
+TEST_F(JournalTest, FlushAfterARollSyncsNoIndex) {
+    ASSERT_TRUE(log->roll(wall_now));
+    ASSERT_TRUE(append());
+    FlushJob job = log->begin_flush(FlushKind::data).value();
+    EXPECT_TRUE(job.index_paths.empty());
+    const Result<FlushOutcome> outcome = job.run(disk);
+    log->finish_flush(std::move(job), outcome);
+    EXPECT_EQ(log->durable_end(), log->log_end());
+    EXPECT_EQ(log->begin_flush(FlushKind::checkpoint).value().index_paths.size(), 2U);
+}
+
+/// The log is long enough to reserve room, and has a flush in flight.
+class GatheringTest : public JournalTest {
+ protected:
+    void SetUp() override {
+        JournalTest::SetUp();
+        disk.can_reserve = true;
+        replace_journal({.directory = {}, .max_bytes = 1 << 20});
+        for (int i = 0; i < 100; ++i) append_durably();
+        append_and_submit();
+    }
+    /// Returns the batch's buffer, which lives as long as the log or the journal needs it.
+    std::weak_ptr<const Bytes> lend() {
+        const auto buffer = std::make_shared<const Bytes>(make_batch(log->log_end()));
+        const ByteView batches[] = {*buffer};
+        EXPECT_TRUE(log->append(batches, wall_now, buffer));
+        scheduler->flush_now(*log, batches);
+        return buffer;
+    }
+    bool is_written() { return disk.content(path(0, suffix::log)).size() == log->size_bytes(); }
+};
+
+TEST_F(GatheringTest, BatchesOfARoundShareAWriteAndTheirBuffersReturn) {
+    const std::size_t before = disk.writes;
+    std::vector<std::weak_ptr<const Bytes>> buffers(5);
+    std::ranges::generate(buffers, [this] { return lend(); });
+    EXPECT_FALSE(is_written());
+    while (shard.run_ready()) {
+    }
+    settle();
+    EXPECT_TRUE(is_written());
+    EXPECT_EQ(log->durable_end(), log->log_end());
+    EXPECT_EQ(disk.writes - before, 2U);  // one is the journal's
+    EXPECT_TRUE(std::ranges::all_of(buffers, &std::weak_ptr<const Bytes>::expired));
+    const Offset end = log->log_end();
+    cut_power();
+    restart();
+    EXPECT_EQ(log->log_end(), end);
+    expect_all_readable();
+}
+
+TEST_F(GatheringTest, ReaderDoesNotWaitForTheFlush) {
+    lend();
+    expect_all_readable();
+    EXPECT_TRUE(is_written());
+    EXPECT_LT(log->durable_end(), log->log_end());
+}
+
+TEST_F(GatheringTest, BatchWithoutAnOwnerIsWrittenAtOnceAfterTheGatheredOnes) {
+    lend();
+    ASSERT_TRUE(append());
+    EXPECT_TRUE(is_written());
+    expect_all_readable();
+}
+
+TEST_F(GatheringTest, RollLeavesNoGap) {
+    lend();
+    ASSERT_TRUE(log->roll(wall_now));
+    EXPECT_TRUE(is_written());
+    log->check_invariants();
+}
+
+TEST_F(GatheringTest, FullDiskFailsTheBatchThatFindsNoRoom) {
+    disk.can_reserve = false;
+    disk.capacity_bytes = 0;
+    const auto buffer = std::make_shared<const Bytes>(make_batch(log->log_end()));
+    const ByteView batches[] = {*buffer};
+    const Offset end = log->log_end();
+    EXPECT_EQ(log->append(batches, wall_now, buffer).error().code, Errc::no_space);
+    EXPECT_EQ(log->log_end(), end);
+    EXPECT_FALSE(log->failure());
+}
+
+TEST_F(GatheringTest, FailedWriteMakesNothingDurable) {
+    const Offset first = log->log_end();
+    const auto buffer = lend();
+    while (shard.run_ready()) {
+    }
+    while (disk.run_blocking_work()) {
+    }
+    disk.fail_write = true;
+    settle();
+    EXPECT_TRUE(log->failure());
+    EXPECT_EQ(log->durable_end(), first);
+    EXPECT_TRUE(buffer.expired());
 }
 
 TEST_F(JournalTest, OneSyncCoversSeveralLogs) {
@@ -211,7 +329,8 @@ TEST_F(JournalTest, PinnedFileIsNotReused) {
     const auto journal = std::make_shared<Journal>(disk, JournalOptions{"/other", journal_bytes});
     const auto fill_a_file = [&] {
         Result<Journal::Pin> result;
-        journal->submit(Bytes(journal_bytes / 3, 1), 1, shard, [&](const Result<Journal::Pin>& pin) { result = pin; });
+        journal->submit(entries_of(Bytes(journal_bytes / 3, 1)), 1, shard,
+                        [&](const Result<Journal::Pin>& pin) { result = pin; });
         settle();
         return result;
     };
@@ -264,7 +383,8 @@ TEST_F(JournalTest, FileGrowsWithTheLogsUpToTheLimit) {
             disk, JournalOptions{.directory = "/data", .max_bytes = max_bytes, .base_bytes = 2 << 20});
         std::vector<Journal::Pin> pins;
         while (!disk.has("/data/.moldau-journal-0")) {
-            journal->submit(Bytes(100'000), 1, shard, [&](const auto& pin) { pins.assign(logs, pin.value()); });
+            journal->submit(entries_of(Bytes(100'000)), 1, shard,
+                            [&](const auto& pin) { pins.assign(logs, pin.value()); });
             settle();
         }
         return disk.content("/data/.moldau-journal-1").size();

@@ -72,6 +72,7 @@ void ProduceOperation::append_here(const std::vector<Order>& orders, replication
     replication::AppendRequest how{
         .acks_all = acks_ == acks_of_all, .produce_version = raw_.api_version, .allowance = &allowance, .guard = guard};
     how.client_recovers = names_software_;
+    how.owner = lent_frame_;
     for (const Order& order : orders) {
         Part& part = parts_[order.part];
         how.veto = part.outcome.error != ErrorCode::none ? &part.outcome : nullptr;

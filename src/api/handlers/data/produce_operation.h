@@ -105,6 +105,7 @@ class ProduceOperation final : public std::enable_shared_from_this<ProduceOperat
     Shell& shell_;
     net::Request raw_;
     runtime::Handler<net::Response> done_;
+    storage::BufferOwner lent_frame_;  ///< with acks=all, until all parts are appended
     std::vector<Topic> topics_;
     std::vector<Part> parts_;
     std::vector<CheckedBatch> checked_;        ///< they point into `parts_`

@@ -20,7 +20,8 @@ constexpr std::chrono::milliseconds gap_confirmation_timeout{2000};
 void ProduceOperation::appended(const std::vector<Order>& orders) {
     unappended_ -= orders.size();
     if (unappended_ == 0) {
-        // All is written: the bytes go back before the acknowledgement is there.
+        // All is appended: the bytes go back before the acknowledgement is there, or once the logs have written them.
+        lent_frame_.reset();
         raw_.frame = {};
         raw_.budget.release();
     }
