@@ -49,7 +49,7 @@ class ClusterTest(Case):
         self.assertEqual(self.run_line(f"kafka-metadata-shell --snapshot {segment} ls /brokers"), "1\n2\n")
         self.assertIn("log dump", self.run_line(f"kafka-metadata-shell --snapshot {segment} ls /topics", status=1))
         missing = self.run_line(f"kafka-metadata-shell --snapshot /missing{segment} ls /brokers", status=1)
-        self.assertIn("no log directory", missing)
+        self.assertIn("not a log directory", missing)
 
     def test_acls_of_roles_are_added_once_and_removed_after_consent(self):
         roles = "--allow-principal User:a --producer --idempotent --consumer --topic t- --group g"

@@ -176,7 +176,7 @@ class Nodes(SandboxCase):
         sandbox = self.start("--nodes", 3, "--topic", "orders")
         servers = sandbox["bootstrap_servers"]
         self.moldau("produce", "orders", "-b", servers, input="tea")
-        self.assertIn("Most controllers are down", self.moldau("sandbox", "kill", 1, 2, 3).stdout)
+        self.assertIn("A majority of controllers is down", self.moldau("sandbox", "kill", 1, 2, 3).stdout)
         with self.assertRaises(ConnectionRefusedError):
             wire.Connection(int(servers.rpartition(":")[2]))
         self.assertIn("start 1", self.moldau("sandbox", "pause", 1, check=False).stderr)

@@ -86,7 +86,7 @@ class ContainerTest(unittest.TestCase):
         self.shell(configure)
         self.environment["KAFKA_PROCESS_ROLES"] = "broker,controller"
         self.environment["KAFKA_CONTROLLER_QUORUM_VOTERS"] = "1@127.0.0.1:9190,2@127.0.0.2:9190"
-        self.assertIn("start as a single node", self.shell(configure, 2))
+        self.assertIn("ran as a single node", self.shell(configure, 2))
         self.environment["KAFKA_LOG_DIRS"] += "-new"
         self.shell(f"{configure} && {configure}")
 

@@ -27,9 +27,11 @@ class AclFlags {
             command.add_option(flag, names_[type], help)->allow_extra_args(false)->transform(without_carriage_return);
         };
         add_resource("-t,--topic", AclResource::topic, "A topic; '*' for all, 'logs-*' for a prefix; may be repeated");
-        add_resource("-g,--group", AclResource::group, "A group, likewise");
-        add_resource("--transactional-id", AclResource::transactional_id, "A transactional id, likewise");
-        add_resource("--delegation-token", AclResource::delegation_token, "A delegation token's id, likewise");
+        add_resource("-g,--group", AclResource::group, "A group; '*' and prefixes work as for --topic");
+        add_resource("--transactional-id", AclResource::transactional_id,
+                     "A transactional id; '*' and prefixes work as for --topic");
+        add_resource("--delegation-token", AclResource::delegation_token,
+                     "A delegation token's id; '*' and prefixes work as for --topic");
         add_resource("--user-principal", AclResource::user, "A user for whom tokens are created or described");
         command.add_flag_callback(
             "--cluster", [this] { names_[AclResource::cluster] = {std::string(metadata::cluster_resource)}; },
@@ -37,8 +39,8 @@ class AclFlags {
         if (is_listing) return;
         command
             .add_option("--operation", operations_,
-                        "Read, Write, Create, Delete, Alter, Describe, DescribeConfigs, AlterConfigs, "
-                        "ClusterAction, All and others; commas between")
+                        "Read, Write, Create, Delete, Alter, Describe, DescribeConfigs, AlterConfigs, ClusterAction, "
+                        "All and others, separated by commas")
             ->delimiter(',')
             ->allow_extra_args(false);
         command.add_flag("--producer", is_producer_, "Write and Describe on the topics and transactional ids");
@@ -114,7 +116,9 @@ class AclFlags {
                 if (names_impossible_topic(acl))
                     throw_wrong_value(
                         "--topic",
-                        fmt::format("no topic is called '{}'; repeat the flag, and use * only at the end", name));
+                        fmt::format(
+                            "'{}' is not a valid topic name; repeat the flag for each topic, and use * only at the end",
+                            name));
                 result.push_back(std::move(acl));
             }
         }
@@ -149,7 +153,7 @@ class AclFlags {
 }  // namespace
 
 void define_acls(CLI::App& root, Plan& plan) {
-    CLI::App& acl = *root.add_subcommand("acl", "Grant, revoke and explain rights");
+    CLI::App& acl = *root.add_subcommand("acl", "Grant, revoke and explain permissions (ACLs)");
     acl.require_subcommand(1);
     const auto add = [&](const std::string& name, const std::string& help, std::string_view footer,
                          std::function<SecurityCommand(AclFlags&)> make) {
@@ -169,14 +173,14 @@ void define_acls(CLI::App& root, Plan& plan) {
         "  moldau acl grant bob --consumer --topic 'logs-*' --group readers\n"
         "  moldau acl grant prometheus --cluster --operation Describe",
         [](AclFlags& flags) { return AclChange{flags.acls(AclPermission::allow)}; });
-    add("deny", "Forbid operations, whatever is granted",
+    add("deny", "Deny operations; a denial overrides every grant",
         "Examples:\n  moldau acl deny bob --topic logs-audit --operation Read",
         [](AclFlags& flags) { return AclChange{flags.acls(AclPermission::deny)}; });
 
     auto removes_denials = std::make_shared<bool>(false);
     auto removes_all = std::make_shared<bool>(false);
     CLI::App* revoke = add(
-        "revoke", "Remove grants: the named operations, or all on the resources",
+        "revoke", "Remove grants of the named operations; if none is named, all grants on the resources",
         "Examples:\n  moldau acl revoke alice --topic orders\n  moldau acl revoke bob --topic logs-audit --denials\n"
         "  moldau acl revoke carl --all",
         [removes_denials, removes_all](AclFlags& flags) -> SecurityCommand {
@@ -184,14 +188,16 @@ void define_acls(CLI::App& root, Plan& plan) {
             if (!flags.names_operations()) flags.take_any_operation();
             return AclChange{flags.acls(*removes_denials ? AclPermission::deny : AclPermission::allow), true};
         });
-    auto* denials = revoke->add_flag("--denials", *removes_denials, "Remove what 'acl deny' has added instead");
+    auto* denials =
+        revoke->add_flag("--denials", *removes_denials, "Remove denials (added by 'acl deny') instead of grants");
     revoke->add_flag("--all", *removes_all, "Remove every ACL that names the principal, denials too")
         ->excludes(denials);
     auto groups = std::make_shared<std::vector<std::string>>();
     CLI::App* explain =
-        add("explain", "Tell whether a principal is allowed operations, and why",
-            "The exit code is 6 if one of them is denied.\n\nExamples:\n  moldau acl explain alice --producer --topic "
-            "orders",
+        add("explain", "Show whether a principal may perform operations, and why",
+            "The exit code is 6 if one of the operations is denied.\n\n"
+            "Examples:\n"
+            "  moldau acl explain alice --producer --topic orders",
             [groups](AclFlags& flags) { return AclExplain{flags.acls(AclPermission::allow), *groups}; });
     explain->add_option("--member-of", *groups, "A group in the user's OAuth token; may be repeated")
         ->type_name("NAME")

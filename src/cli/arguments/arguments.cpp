@@ -29,7 +29,8 @@ constexpr const char* footer =
     "Exit codes: 0 done, 1 failed, 2 wrong command line, 3 no connection, 4 not found, 5 exists already,\n"
     "            6 not authorized, 7 timed out.\n"
     "\n--profile NAME or MOLDAU_PROFILE chooses a cluster. The file ~/.config/moldau/profiles/NAME.properties has\n"
-    "the line bootstrap.servers=HOST:PORT, and may have schema.registry.url and the login of --command-config.\n"
+    "the line bootstrap.servers=HOST:PORT, and may have schema.registry.url and the settings of a --command-config "
+    "file.\n"
     "\nA bug report needs the nodes' logs, and the output of --version, 'cluster health' and 'export'.\n"
     "\nExamples:\n"
     "  moldau topic create squares --partitions 6\n"
@@ -37,7 +38,7 @@ constexpr const char* footer =
     "  seq 1000000 | moldau produce squares\n"
     "  moldau consume squares --from-beginning --exit-at-end";
 
-constexpr const char* group_footer = "Each has flags and examples in its own --help.";
+constexpr const char* group_footer = "Add --help to a subcommand to see its flags and examples.";
 
 /// The deepest command that was named, for its help.
 const CLI::App* deepest(const CLI::App* app) {
@@ -81,7 +82,7 @@ std::string suggestion_for(const UnknownCommand& unknown) {
     if (nearest) return fmt::format("; did you mean '{}'?", *nearest);
     if (unknown.group->get_name() == "sandbox")
         return fmt::format("; to run a program, write 'moldau sandbox -- {}'", unknown.word);
-    return unknown.group->get_parent() == nullptr ? "" : fmt::format("; there are {}", fmt::join(names, ", "));
+    return unknown.group->get_parent() == nullptr ? "" : fmt::format("; the commands are {}", fmt::join(names, ", "));
 }
 
 /// What else people try.
@@ -190,15 +191,15 @@ void throw_wrong_value(const std::string& flag, const std::string& message) {
 
 void add_connect_options(CLI::App& command, Plan& plan, bool with_output) {
     ConnectOptions& connect = plan.connect;
-    add_parsed<std::vector<runtime::Endpoint>>(command, "-b,--bootstrap,--bootstrap-server", connect.bootstrap,
-                                               parse_endpoints,
-                                               "Brokers to begin with, host:port, commas between (or MOLDAU_BOOTSTRAP; "
-                                               "default 127.0.0.1:9092)");
+    add_parsed<std::vector<runtime::Endpoint>>(
+        command, "-b,--bootstrap,--bootstrap-server", connect.bootstrap, parse_endpoints,
+        "Bootstrap brokers, as host:port, separated by commas (or MOLDAU_BOOTSTRAP; default 127.0.0.1:9092)");
     add_duration(command, "--timeout", connect.timeout, parse_timeout,
-                 "How long to wait for a connection or an answer (default 30s)");
+                 "How long to wait for a connection or a response (default 30s)");
     command
-        .add_option("--command-config", connect.command_config,
-                    "Settings for TLS and the login, by Java's or librdkafka's names (or MOLDAU_COMMAND_CONFIG)")
+        .add_option(
+            "--command-config", connect.command_config,
+            "A properties file with TLS and login settings, named as in Java or librdkafka (or MOLDAU_COMMAND_CONFIG)")
         ->type_name("FILE");
     add_profile_option(command, plan);
     if (with_output) add_output_option(command, plan);
@@ -213,7 +214,8 @@ void add_profile_option(CLI::App& command, Plan& plan) {
                 if (name.empty()) throw_wrong_value("--profile", "it must not be empty");
                 plan.connect.profile = name;
             },
-            "Brokers, login and registry from ~/.config/moldau/profiles/NAME.properties (or MOLDAU_PROFILE)")
+            "Read brokers, login and schema registry from ~/.config/moldau/profiles/NAME.properties (or "
+            "MOLDAU_PROFILE)")
         ->type_name("NAME")
         ->excludes("--command-config");
 }

@@ -7,10 +7,12 @@ namespace moldau::cli {
 void define_broker_arguments(CLI::App& command, BrokerArguments& arguments) {
     command.add_option("-c,--config", arguments.config_file, "a server.properties with Kafka's keys")
         ->type_name("FILE");
-    command.add_option("--override", arguments.overrides, "key=value, over the configuration; may be repeated")
+    command
+        .add_option("--override", arguments.overrides,
+                    "key=value, which overrides the configuration file; may be repeated")
         ->take_all();
     command.add_flag("-v,--verbose", arguments.verbose,
-                     "log the settings in force, connections and what becomes of them");
+                     "also log the effective settings, and each connection's events");
     command.add_option("--log-format", arguments.log_format, "text (default), or json: one object per line")
         ->check(CLI::IsMember({"text", "json"}));
     command.footer(R"(Examples:

@@ -20,15 +20,17 @@ void define_health(CLI::App& cluster, Plan& plan) {
     add_wait(command, asked->wait, "Check again until there are no problems, at most for this long (default 10m)");
     add_connect_options(command, plan);
     command.footer(
-        "The exit code is 0 if there are none, otherwise 1.\n"
+        "The exit code is 0 if there are no problems, otherwise 1.\n"
         "\nExamples:\n  moldau cluster health\n  moldau cluster health --wait 2m");
     command.callback([asked, &plan] { plan.command = *asked; });
 }
 
 void define_add_controller(CLI::App& quorum, Plan& plan) {
     auto asked = std::make_shared<AddController>();
-    CLI::App& command = *quorum.add_subcommand("add-controller", "Make a controller that runs a voter");
-    command.add_option("-c,--config", asked->config, "The server.properties of the controller, on its own machine")
+    CLI::App& command = *quorum.add_subcommand("add-controller", "Add a running controller to the quorum's voters");
+    command
+        .add_option("-c,--config", asked->config,
+                    "The controller's server.properties; run the command on the controller's machine")
         ->required()
         ->type_name("FILE");
     command.add_flag("--dry-run", asked->dry_run, "Show what would be added, change nothing");
@@ -42,11 +44,11 @@ void define_add_controller(CLI::App& quorum, Plan& plan) {
 
 void define_remove_controller(CLI::App& quorum, Plan& plan) {
     auto asked = std::make_shared<RemoveController>();
-    CLI::App& command = *quorum.add_subcommand("remove-controller", "Take a controller out of the voters");
+    CLI::App& command = *quorum.add_subcommand("remove-controller", "Remove a controller from the quorum's voters");
     command
         .add_option_function<std::int32_t>(
             "NODE,-i,--controller-id", [asked](std::int32_t id) { asked->node = NodeId(id); },
-            "Id of the controller: by place, or with --controller-id")
+            "Id of the controller, as the first argument or with --controller-id")
         ->check(whole_number(0))
         ->required()
         ->option_text(" ");
@@ -74,9 +76,11 @@ void define_quorum(CLI::App& cluster, Plan& plan) {
 void define_features(CLI::App& cluster, Plan& plan) {
     CLI::App& features = define_cluster_command<ClusterFeatures>(
         cluster, plan, "features", "Show finalized and supported feature levels",
-        "SUPPORTED is what the brokers announce. A broker of Moldau announces Kafka's "
-        "levels, so that others may join, and\nrefuses to finalise what it cannot "
-        "work with yet.\n\nExamples:\n  moldau cluster features");
+        "SUPPORTED shows the levels that the brokers announce. A Moldau broker announces the same levels as Apache "
+        "Kafka,\n"
+        "so that both can run in one cluster. It refuses to finalize a level that it does not implement yet.\n\n"
+        "Examples:\n"
+        "  moldau cluster features");
     features.callback([&features, &plan] {
         if (features.get_subcommands().empty()) plan.command = ClusterFeatures{};
     });
@@ -89,7 +93,7 @@ void define_features(CLI::App& cluster, Plan& plan) {
                 for (const std::string& text : texts)
                     asked->levels.push_back(or_throw("--feature", parse_feature_level(text)));
             },
-            "A feature's level, feature=level: by place, or with --feature; may be repeated")
+            "The new level as feature=level, as an argument or with --feature; may be repeated")
         ->required()
         ->option_text(" ");
     command.add_flag("--dry-run", asked->dry_run, "Check the upgrade, change nothing");
@@ -102,11 +106,12 @@ void define_features(CLI::App& cluster, Plan& plan) {
 
 void define_unregister(CLI::App& cluster, Plan& plan) {
     auto asked = std::make_shared<UnregisterBroker>();
-    CLI::App& command = *cluster.add_subcommand("unregister", "Forget a broker that has stopped for good");
+    CLI::App& command =
+        *cluster.add_subcommand("unregister", "Remove the registration of a broker that has stopped permanently");
     command
         .add_option_function<std::int32_t>(
             "BROKER,-i,--id", [asked](std::int32_t id) { asked->broker = NodeId(id); },
-            "Id of the broker: by place, or with --id")
+            "Id of the broker, as the first argument or with --id")
         ->check(whole_number(0))
         ->required()
         ->option_text(" ");
@@ -123,8 +128,9 @@ void define_clients(CLI::App& root, Plan& plan) {
     CLI::App& command = *client.add_subcommand("list", "List the connected clients with their topics and rates");
     add_connect_options(command, plan);
     command.footer(
-        "A row sums the connections of one user, address, client id and software, at all brokers. IN and OUT are the\n"
-        "bytes of records that it writes and reads. JSON has all topics. It needs Describe on the cluster.\n"
+        "Each row sums the connections to all brokers that have the same user, address, client id and software.\n"
+        "IN and OUT are the bytes of records that the client produces and consumes. Use -o json to see all of its\n"
+        "topics. You need the Describe permission on the cluster.\n"
         "\nExamples:\n  moldau client list\n  moldau client list -o json");
     command.callback([&plan] { plan.command = ClientList(); });
 }

@@ -57,12 +57,12 @@ void define_completion(CLI::App& root, std::string& generated) {
     };
     add("bash", "Print the completion script for bash",
         "Examples:\n  source <(moldau completion bash)\n"
-        "  moldau completion bash > /tmp/moldau  # belongs to /usr/share/bash-completion/completions",
+        "  moldau completion bash > /tmp/moldau  # install it in /usr/share/bash-completion/completions",
         bash_completion);
     add("zsh", "Print the completion script for zsh",
-        "Examples:\n  moldau completion zsh > /tmp/_moldau  # belongs to a directory of $fpath", zsh_completion);
+        "Examples:\n  moldau completion zsh > /tmp/_moldau  # install it in a directory of $fpath", zsh_completion);
     add("fish", "Print the completion script for fish",
-        "Examples:\n  moldau completion fish > /tmp/moldau.fish  # belongs to ~/.config/fish/completions",
+        "Examples:\n  moldau completion fish > /tmp/moldau.fish  # install it in ~/.config/fish/completions",
         fish_completion);
     add("man", "Print the manual page",
         "Examples:\n  moldau completion man > /tmp/moldau.1  # 'man -l /tmp/moldau.1' shows it",

@@ -11,7 +11,7 @@ class EntityFlags {
 
  public:
     void add_to(CLI::App& command) {
-        auto* which = command.add_option_group("Entity", "What the configuration belongs to, one of");
+        auto* which = command.add_option_group("Entity", "The owner of the configuration; choose one");
         which->add_option_function<std::string>(
             "-t,--topic", [this](const std::string& name) { entity_ = {Kind::topic, name}; }, "A topic");
         which
@@ -23,10 +23,10 @@ class EntityFlags {
             "--brokers,--broker-defaults", [this] { entity_ = {Kind::broker, ""}; }, "The defaults of all brokers");
         which->add_option_function<std::string>(
             "-g,--group", [this](const std::string& name) { entity_ = {Kind::group, name}; },
-            "A group, also before it has members");
+            "A group, even one that has no members yet");
         which->add_option_function<std::string>(
             "--client-metrics", [this](const std::string& name) { entity_ = {Kind::client_metrics, name}; },
-            "A subscription to the metrics of clients");
+            "A client metrics subscription");
         which
             ->add_option_function<std::int32_t>(
                 "--broker-logger", [this](std::int32_t id) { entity_ = {Kind::logger, std::to_string(id)}; },
@@ -49,7 +49,7 @@ class EntityFlags {
     ConfigEntity entity() const {
         if (type_->empty()) return entity_;
         if (is_default_ && entity_.kind != Kind::broker)
-            throw_wrong_value("--entity-default", "only brokers have defaults of their own here");
+            throw_wrong_value("--entity-default", "this command supports it only with --entity-type brokers");
         if (is_default_) return {Kind::broker, ""};
         if (name_.empty()) throw CLI::RequiredError("--entity-name");
         if (entity_.kind != Kind::broker && entity_.kind != Kind::logger) return {entity_.kind, name_};
@@ -76,8 +76,8 @@ void define_config_describe(CLI::App& config, Plan& plan) {
     auto flags = std::make_shared<EntityFlags>();
     CLI::App& command = *config.add_subcommand("describe", "Show configurations that differ from the defaults");
     flags->add_to(command);
-    command.add_option("KEY", asked->keys, "Only these keys, whatever their value");
-    command.add_flag("-a,--all", asked->all, "Defaults too");
+    command.add_option("KEY", asked->keys, "Show only these keys, even if they have their default value");
+    command.add_flag("-a,--all", asked->all, "Also show configurations that have their default value");
     add_connect_options(command, plan);
     command.footer(
         "Examples, after 'moldau topic create orders':\n  moldau config describe --topic orders\n"
@@ -94,10 +94,10 @@ void define_config_describe(CLI::App& config, Plan& plan) {
 void define_config_alter(CLI::App& config, Plan& plan) {
     auto asked = std::make_shared<ConfigAlter>();
     auto flags = std::make_shared<EntityFlags>();
-    CLI::App& command = *config.add_subcommand("alter", "Set configurations, or bring them back to their defaults");
+    CLI::App& command = *config.add_subcommand("alter", "Set configurations, or reset them to their defaults");
     flags->add_to(command);
     add_changes(command, asked->add, asked->remove);
-    command.add_option("--from-file,--add-config-file", asked->file, "Set those of a properties file")
+    command.add_option("--from-file,--add-config-file", asked->file, "Set the configurations in this properties file")
         ->type_name("FILE");
     command.add_flag("--dry-run", asked->dry_run, "Check only, change nothing");
     add_connect_options(command, plan);
@@ -121,9 +121,9 @@ void add_changes(CLI::App& command, KeyValues& add, std::vector<std::string>& re
     add_repeated(command, "--add,-c,--config", add, parse_settings,
                  "Set a configuration, such as retention.ms=7d or retention.bytes=10GiB; may be repeated");
     add_repeated(command, "--add-config", add, parse_setting_list,
-                 "Set several, commas between: key=value,key=[value,value]");
+                 "Set several configurations, separated by commas: key=value,key=[value,value]");
     add_repeated(command, "--delete,--delete-config", remove, parse_setting_names,
-                 "Bring a configuration back to its default, or several with commas between; may be repeated");
+                 "Reset configurations to their defaults, separated by commas; may be repeated");
 }
 
 void define_config(CLI::App& root, Plan& plan) {

@@ -7,7 +7,7 @@ namespace moldau::cli {
 void define_declared(CLI::App& root, Plan& plan) {
     auto asked = std::make_shared<Apply>();
     CLI::App& apply =
-        *root.add_subcommand("apply", "Bring topics, settings, users, ACLs, quotas and schemas to a declared state");
+        *root.add_subcommand("apply", "Make topics, settings, users, ACLs, quotas and schemas match YAML files");
     apply
         .add_option(
             "-f,--file", asked->paths,
@@ -18,11 +18,12 @@ void define_declared(CLI::App& root, Plan& plan) {
         ->type_name("FILE");
     apply.add_flag("--execute", asked->executes, "Make the changes; otherwise they are only shown");
     apply.add_flag("--prune", asked->prunes,
-                   "Also delete undeclared objects and settings, in the sections that the files have. Deleted topics "
-                   "lose their records, and so may those whose retention.ms or cleanup.policy is reset");
+                   "Also delete objects and settings that the files do not declare, but only in sections that the "
+                   "files contain. Deleted topics lose their records. A topic whose retention.ms or cleanup.policy is "
+                   "reset may lose records too");
     apply
         .add_option("--strimzi-cluster", asked->strimzi_cluster,
-                    "Skip resources whose label strimzi.io/cluster names another")
+                    "Skip resources whose label strimzi.io/cluster names another cluster")
         ->transform(without_carriage_return)
         ->type_name("NAME");
     apply
@@ -33,7 +34,7 @@ void define_declared(CLI::App& root, Plan& plan) {
     add_connect_options(apply, plan);
     add_registry_option(apply, plan);
     apply.footer(
-        "A mistake in a file changes nothing, and gives the exit code 2.\n\nExamples:\n"
+        "If a file has a mistake, nothing is changed and the exit code is 2.\n\nExamples:\n"
         "  moldau apply -f cluster.yaml\n  moldau apply -f cluster.yaml --prune --execute\n"
         "  kubectl get kafkatopics,kafkausers,secrets -o yaml | moldau apply -f -");
     apply.callback([asked, &plan] { plan.command = *asked; });

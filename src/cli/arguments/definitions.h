@@ -101,7 +101,7 @@ inline std::string without_carriage_return(std::string name) {
 /// The topic or topics that a command is for: by place, or as Kafka's tools take them.
 template <class Target>
 CLI::Option* add_topic(CLI::App& command, const std::string& place, Target& target, const std::string& help) {
-    return command.add_option(place + ",--topic", target, fmt::format("{}: by place, or with --topic", help))
+    return command.add_option(place + ",--topic", target, fmt::format("{}, as an argument or with --topic", help))
         ->transform(without_carriage_return)
         ->option_text(" ");
 }
@@ -120,7 +120,7 @@ CLI::Option* add_topics(CLI::App& command, const std::string& names, std::vector
                 for (const std::string& text : texts)
                     for (T& each : or_throw("--topic", parse(text))) target.push_back(std::move(each));
             },
-            help + "; commas between, and patterns such as 'logs-.*': by place, or with --topic")
+            help + ", as arguments or with --topic. Takes comma-separated lists, and patterns such as 'logs-.*'")
         ->transform(without_carriage_return)
         ->option_text(" ");
 }

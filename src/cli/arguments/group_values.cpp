@@ -41,7 +41,8 @@ Result<std::vector<std::string>> parse_words(std::string_view text, std::span<co
         const auto word =
             std::ranges::find_if(words, [part](std::string_view each) { return is_same_word(part, each); });
         if (word == words.end())
-            return fail(Errc::invalid, fmt::format("'{}' is no {}: {}", part, what, fmt::join(words, ", ")));
+            return fail(Errc::invalid,
+                        fmt::format("'{}' is not a {}; choose from {}", part, what, fmt::join(words, ", ")));
         found.emplace_back(*word);
         return {};
     }));

@@ -15,8 +15,8 @@ struct Hint {
 };
 
 constexpr std::string_view password_hint =
-    "other users could see a password on the command line: use --password-env NAME or --password-file FILE, or leave "
-    "them out to be asked";
+    "other users could see a password on the command line: use --password-env NAME or --password-file FILE, or omit "
+    "both to be prompted";
 
 constexpr std::string_view report_hint =
     "a bug report needs the nodes' logs, and the output of 'moldau --version', 'moldau cluster health' and 'moldau "

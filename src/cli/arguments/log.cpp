@@ -7,7 +7,7 @@ namespace {
 /// A file by place, or a list of them as kafka-dump-log takes it.
 void add_files(CLI::App& command, std::vector<std::string>& files) {
     auto* by_place =
-        command.add_option("FILE", files, "Files of a log, or directories of partitions: by place, or with --files")
+        command.add_option("FILE", files, "Log files or partition directories, as arguments or with --files")
             ->option_text(" ");
     command
         .add_option_function<std::string>(
@@ -15,14 +15,14 @@ void add_files(CLI::App& command, std::vector<std::string>& files) {
             [&files](const std::string& text) {
                 for (std::string& each : CLI::detail::split(text, ',')) files.push_back(CLI::detail::trim(each));
             },
-            "The same, commas between")
+            "Log files or partition directories, separated by commas")
         ->type_name("FILE,FILE")
         ->excludes(by_place);
 }
 
 void add_decoders(CLI::App& command, LogDump& asked) {
     auto* group = command.add_option_group(
-        "Decoder", "How to show keys and values (default: by the name of the partition's directory), one of");
+        "Decoder", "How to show keys and values (default: by the name of the partition's directory); choose one");
     const auto flag = [&](const char* names, RecordDecoder decoder, const char* help) {
         group->add_flag_callback(
             names,
@@ -43,7 +43,7 @@ void add_decoders(CLI::App& command, LogDump& asked) {
 }  // namespace
 
 void define_log(CLI::App& root, Plan& plan) {
-    CLI::App& log = *root.add_subcommand("log", "Show the files of logs on this machine");
+    CLI::App& log = *root.add_subcommand("log", "Inspect the partitions' log files on this machine");
     log.require_subcommand(1);
 
     auto asked = std::make_shared<LogDump>();
@@ -55,13 +55,15 @@ void define_log(CLI::App& root, Plan& plan) {
         "Show the records with their keys and values");
     add_decoders(command, *asked);
     command.add_flag_callback(
-        "--skip-record-metadata", [asked] { asked->metadata = false; }, "Show keys and values of records alone");
+        "--skip-record-metadata", [asked] { asked->metadata = false; },
+        "Show only the keys and values of records, without their metadata");
     auto* verify = command.add_flag("--verify-index-only", asked->verify_only, "Show only what is wrong with indexes");
     command
         .add_flag("--index-sanity-check", asked->sanity_only,
                   "Show only whether a broker would accept the indexes when it starts")
         ->excludes(verify);
-    add_parsed<std::size_t>(command, "--max-bytes", asked->max_bytes, parse_size, "Read no more of each segment")
+    add_parsed<std::size_t>(command, "--max-bytes", asked->max_bytes, parse_size,
+                            "Read at most this many bytes of each segment")
         ->type_name("N(B|KiB|MiB)");
     command
         .add_option_function<std::string>(
@@ -74,7 +76,7 @@ void define_log(CLI::App& root, Plan& plan) {
     command.footer(
         "Files are .log, .index, .timeindex, .txnindex, .snapshot and .checkpoint; a directory stands for its .log "
         "files.\n"
-        "What is damaged is reported on standard error, and the exit code is 1. The broker may run meanwhile.\n"
+        "Damage is reported on standard error, and the exit code is then 1. The broker may be running.\n"
         "\nExamples:\n  moldau log dump /var/lib/moldau/data/orders-0/00000000000000000000.log\n"
         "  moldau log dump --records /var/lib/moldau/data/__consumer_offsets-12 -o json\n"
         "  moldau log dump --verify-index-only /var/lib/moldau/data/orders-0/*index");

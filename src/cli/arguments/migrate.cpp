@@ -7,7 +7,7 @@ void define_migrate(CLI::App& root, Plan& plan) {
     migrate.require_subcommand(1);
 
     auto checked = std::make_shared<MigrateCheck>();
-    CLI::App& check = *migrate.add_subcommand("check", "List what keeps the cluster from moving to Moldau");
+    CLI::App& check = *migrate.add_subcommand("check", "List the obstacles to migrating the cluster to Moldau");
     check
         .add_option("-c,--config", checked->configs, "The server.properties of a node on this machine; may be repeated")
         ->type_name("FILE");
@@ -18,15 +18,18 @@ void define_migrate(CLI::App& root, Plan& plan) {
     check.callback([checked, &plan] { plan.command = *checked; });
 
     auto asked = std::make_shared<MigrateStatus>();
-    CLI::App& status = *migrate.add_subcommand("status", "Show which nodes run what, and whether they may stop");
+    CLI::App& status = *migrate.add_subcommand(
+        "status", "Show which nodes run Kafka or Moldau, and whether each can be stopped safely");
     status
         .add_option_function<std::int32_t>(
-            "-n,--node", [asked](std::int32_t id) { asked->node = NodeId(id); }, "The node that is to stop next")
+            "-n,--node", [asked](std::int32_t id) { asked->node = NodeId(id); }, "The node that you want to stop next")
         ->check(whole_number(0));
-    add_wait(status, asked->wait, "Check again until it may stop, at most for this long (default 10m)");
+    add_wait(status, asked->wait, "Check again until the node can be stopped, at most for this long (default 10m)");
     add_connect_options(status, plan);
     status.footer(
-        "The exit code is 0 if the node may stop; without --node, if any one node may.\n\nExamples:\n"
+        "The exit code is 0 if the node can be stopped safely. Without --node, it is 0 if you can stop any single "
+        "node.\n\n"
+        "Examples:\n"
         "  moldau migrate status\n  moldau migrate status --node 2 --wait");
     status.callback([asked, &plan] { plan.command = *asked; });
 }

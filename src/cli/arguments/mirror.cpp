@@ -22,10 +22,11 @@ Result<std::string> mirror_patterns(std::string_view text) {
     std::vector<std::string> expressions;
     for (const std::string& entry : entries) {
         if (entry.contains(','))
-            return fail(Errc::invalid, fmt::format("'{}': a mirror's patterns cannot hold commas", entry));
+            return fail(Errc::invalid, fmt::format("'{}': a mirror's patterns cannot contain commas", entry));
         if (const re2::RE2 pattern(entry, re2::RE2::Quiet); !pattern.ok())
-            return fail(Errc::invalid, fmt::format("'{}' is not a regular expression of RE2 ({}); 'logs-.*' is one",
-                                                   entry, pattern.error()));
+            return fail(Errc::invalid,
+                        fmt::format("'{}' is not a regular expression in RE2 syntax ({}); a valid example is 'logs-.*'",
+                                    entry, pattern.error()));
         std::string& expression = expressions.emplace_back();
         for (const char character : entry)
             expression += character == '.' && !is_pattern(entry) ? "\\." : std::string(1, character);
@@ -61,29 +62,35 @@ void add_mirror_settings(CLI::App& command, const AskedMirror& asked) {
     };
     const auto as_typed = [](std::string_view text) -> Result<std::string> { return std::string(text); };
     add("--source", "bootstrap.servers", mirror_servers,
-        "Brokers of the source, as host:port; not needed if the brokers have a file for the mirror");
-    add("--topics", "topics.include", mirror_patterns, "Names and patterns such as 'logs-.*', with commas between")
+        "Brokers of the source cluster, as host:port; not needed if this cluster's brokers read them from the mirror's "
+        "properties file");
+    add("--topics", "topics.include", mirror_patterns,
+        "Topics to copy: names or patterns such as 'logs-.*', separated by commas")
         ->required(asked->verb == MirrorVerb::create);
     add("--exclude-topics", "topics.exclude", mirror_patterns, "Topics to leave out (default '__.*')");
     add("--groups", "groups.include", mirror_patterns, "Groups whose offsets are copied (default: all)");
     add("--exclude-groups", "groups.exclude", mirror_patterns, "Groups to leave out");
     add("--exclude-settings", "topic.properties.exclude", mirror_patterns,
-        "Settings of topics that this cluster decides itself");
+        "Topic settings that are not copied from the source");
     add("--acls", "acls.principals", mirror_patterns,
         "Principals whose ACLs are copied, such as 'User:app-.*' (default: none)");
-    add("--throttle", "throttle.bytes", mirror_rate, "Bytes a second for each broker, such as 50MiB; 0: no limit");
+    add("--throttle", "throttle.bytes", mirror_rate,
+        "Bytes per second that each broker may copy, such as 50MiB; 0 means no limit");
     add("--connections", "connections", as_typed,
-        "Connections from each shard to each broker of the source (default 1)");
+        "Connections from each shard (a broker's thread) to each broker of the source (default 1)");
 }
 
 void add_switch_options(CLI::App& command, const AskedMirror& asked) {
     add_parsed<std::vector<runtime::Endpoint>>(
         command, "--source", asked->source_bootstrap, parse_endpoints,
-        "Brokers of the source (default: those of the file, or else of the mirror)");
-    command.add_option("--source-command-config", asked->source_config, "Settings for TLS and the login at the source")
+        "Brokers of the source (default: from --source-command-config, or else from the mirror's settings)");
+    command
+        .add_option("--source-command-config", asked->source_config,
+                    "A properties file with TLS and login settings for the source")
         ->type_name("FILE");
-    command.add_option("--back", asked->back, "The source's mirror of this cluster, if it has several");
-    command.add_flag("--cancel", asked->cancels, "Make the source writable again after a switch that has not ended");
+    command.add_option("--back", asked->back,
+                       "The mirror on the source that copies from this cluster; needed if there are several");
+    command.add_flag("--cancel", asked->cancels, "Make the source writable again after an unfinished switch");
 }
 
 struct MirrorVerbRow {
@@ -100,22 +107,26 @@ constexpr std::array<MirrorVerbRow, 15> mirror_verbs{{
     {MirrorVerb::describe, "describe", "Show a mirror's topics, lag and problems", "dr --partitions"},
     {MirrorVerb::verify, "verify", "Compare the topics, groups, settings and ACLs with the source's", "dr --records"},
     {MirrorVerb::alter, "alter", "Change the settings of a mirror", "dr --throttle 50MiB --execute"},
-    {MirrorVerb::pause, "pause", "Stop copying for a while", "dr --topics 'logs-.*' --execute"},
-    {MirrorVerb::resume, "resume", "Go on copying", "dr --execute"},
-    {MirrorVerb::promote, "promote", "Make copies writable once they have all records; stop the source's clients first",
-     "dr --execute"},
-    {MirrorVerb::failover, "failover", "Make copies writable at once, because the source is lost", "dr --execute"},
-    {MirrorVerb::switch_roles, "switch", "Exchange the roles of two Moldau clusters, losing no record",
+    {MirrorVerb::pause, "pause", "Pause copying", "dr --topics 'logs-.*' --execute"},
+    {MirrorVerb::resume, "resume", "Resume copying", "dr --execute"},
+    {MirrorVerb::promote, "promote",
+     "Make mirrored topics writable once they have caught up; stop the source's clients first", "dr --execute"},
+    {MirrorVerb::failover, "failover",
+     "Make mirrored topics writable at once, without catching up; use it if the source is lost", "dr --execute"},
+    {MirrorVerb::switch_roles, "switch", "Swap source and mirror between two Moldau clusters, without losing records",
      "dr --source a1:9092 --execute"},
-    {MirrorVerb::rejoin, "rejoin", "After a failover or a drill, make this cluster a copy of the other one again",
+    {MirrorVerb::rejoin, "rejoin", "After a failover or a drill, make this cluster mirror the other one again",
      "back --source b1:9092 --execute"},
-    {MirrorVerb::attach, "attach", "Make a former source a copy of its promoted copy; a step of rejoin",
+    {MirrorVerb::attach, "attach", "Make the former source mirror the promoted topics; one step of 'mirror rejoin'",
      "back --execute"},
     {MirrorVerb::restore, "restore",
-     "Save and remove the records that the source lacks, and go on copying; a step of rejoin", "back --execute"},
-    {MirrorVerb::tails, "tails", "List the records that brokers have saved and removed, and produce them again",
+     "Save and remove records that the source lacks, then resume copying; one step of 'mirror rejoin'",
+     "back --execute"},
+    {MirrorVerb::tails, "tails",
+     "List, produce again or discard saved tails (records that brokers cut from their logs)",
      "--topics orders --to orders --discard --execute"},
-    {MirrorVerb::remove, "delete", "Delete a mirror whose topics are all promoted; they remain", "dr --execute"},
+    {MirrorVerb::remove, "delete", "Delete a mirror whose topics are all promoted; the topics are kept",
+     "dr --execute"},
 }};
 
 void define_mirror_verb(CLI::App& group, Plan& plan, const MirrorVerbRow& row) {
@@ -134,31 +145,34 @@ void define_mirror_verb(CLI::App& group, Plan& plan, const MirrorVerbRow& row) {
     if (defines) add_mirror_settings(command, asked);
     if (is_for_topics)
         add_repeated(command, "--topics", asked->topics, parse_topics,
-                     "Only these: names and patterns, with commas between");
+                     "Only these topics: names or patterns, separated by commas");
     if (row.verb == MirrorVerb::describe)
         command.add_flag("--partitions", asked->shows_partitions, "Show every partition");
     if (row.verb == MirrorVerb::restore)
         command.add_flag("--discard-remote", asked->discards_remote,
-                         "Also remove records that are only in remote storage, although they are not saved");
+                         "Also remove records that are only in remote storage, although no copy of them is saved");
     if (row.verb == MirrorVerb::verify)
-        command.add_flag("--records", asked->compares_records, "Also read all records of both clusters");
+        command.add_flag("--records", asked->compares_records,
+                         "Also compare the records, which reads all of them in both clusters");
     if (row.verb == MirrorVerb::promote || row.verb == MirrorVerb::switch_roles || row.verb == MirrorVerb::restore ||
         row.verb == MirrorVerb::rejoin)
         command.add_flag("--accept-loss", asked->accepts_loss,
-                         "Go on although the clusters differ in a way that this command does not remove");
+                         "Continue even if differences between the clusters will remain afterwards");
     if (row.verb == MirrorVerb::switch_roles) add_switch_options(command, asked);
     if (row.verb == MirrorVerb::tails) {
-        command.add_option("--to", asked->target, "Produce each committed record once into this topic")
+        command.add_option("--to", asked->target, "Produce each committed record of the tails once into this topic")
             ->type_name("TOPIC");
         command.add_flag("--discard", asked->discards,
                          "Delete the tails on all brokers; with --to, after their records are produced");
-        add_parsed<Moment>(command, "--since", asked->since, parse_moment,
-                           "Only tails saved from this time on (UTC unless it names a zone), or so long ago")
+        add_parsed<Moment>(
+            command, "--since", asked->since, parse_moment,
+            "Only tails saved since this time (UTC unless you add a zone), or within a time span such as 2h")
             ->type_name("TIME");
         command.add_flag("--accept-repeats", asked->accepts_repeats,
-                         "Produce a tail into its own topic although the topic may have had its records");
+                         "Produce a tail into its original topic even if consumers may get some records twice");
     } else if ((is_for_topics && !shows) || row.verb == MirrorVerb::rejoin) {
-        add_duration(command, "--wait", asked->wait, parse_timeout, "How long to wait for the end (default 10m)");
+        add_duration(command, "--wait", asked->wait, parse_timeout,
+                     "How long to wait for the change to complete (default 10m)");
     }
     if (!shows) command.add_flag("--execute", asked->executes, "Make the change; otherwise it is only shown");
     add_connect_options(command, plan);
@@ -171,7 +185,7 @@ void define_mirror_verb(CLI::App& group, Plan& plan, const MirrorVerbRow& row) {
 
 void define_mirrors(CLI::App& root, Plan& plan) {
     CLI::App& group =
-        *root.add_subcommand("mirror", "Copy topics from another cluster at their offsets, and take over from it");
+        *root.add_subcommand("mirror", "Copy topics from another cluster with the same offsets, and fail over from it");
     group.require_subcommand(1);
     for (const MirrorVerbRow& row : mirror_verbs) define_mirror_verb(group, plan, row);
 }

@@ -8,7 +8,7 @@ namespace {
 
 constexpr const char* plan_footer =
     "Without --execute the plan is only shown. An interrupted command leaves its moves running; run it again to\n"
-    "follow them to their end and to remove the throttle.\n\nExamples:\n";
+    "wait for them to finish and to remove the throttle.\n\nExamples:\n";
 
 CLI::Option* add_partition_filters(CLI::App& command, std::vector<PartitionFilter>& filters, const std::string& help) {
     return add_topics(command, "TOPIC,--topic", filters, parse_partition_filters, help);
@@ -35,10 +35,11 @@ void define_move(CLI::App& partition, Plan& plan) {
     auto* replicas =
         add_parsed<BrokerIds>(
             command, "--replicas", asked->replicas, [](std::string_view text) { return parse_broker_ids(text); },
-            "The new brokers of each partition, commas between; the first is to lead")
+            "The new brokers of each partition, separated by commas; the first is the preferred leader")
             ->needs(topics);
-    auto* from = add_broker_id(command, "--from", asked->from, "Move the replicas of this broker …")->needs(topics);
-    auto* to = add_broker_id(command, "--to", asked->to, "… to this one");
+    auto* from =
+        add_broker_id(command, "--from", asked->from, "Move the replicas off this broker; needs --to")->needs(topics);
+    auto* to = add_broker_id(command, "--to", asked->to, "The broker that receives the replicas of --from");
     from->needs(to)->excludes(replicas);
     to->needs(from);
     command
@@ -46,8 +47,10 @@ void define_move(CLI::App& partition, Plan& plan) {
         ->type_name("FILE")
         ->excludes(topics);
     auto within = std::make_shared<DirectoryMove>();
-    auto* broker = add_broker_id(command, "--broker", within->broker, "Move the replicas within this broker …");
-    auto* directory = command.add_option("--log-dir", within->directory, "… to this entry of its log.dirs");
+    auto* broker = add_broker_id(command, "--broker", within->broker,
+                                 "Move replicas between the log directories of this broker; needs --log-dir");
+    auto* directory = command.add_option("--log-dir", within->directory,
+                                         "The directory in that broker's log.dirs that receives the replicas");
     broker->needs(topics, directory)->excludes(replicas, from);
     directory->type_name("DIR")->needs(broker);
     add_move_options(command, asked->options);
@@ -72,13 +75,14 @@ void define_move(CLI::App& partition, Plan& plan) {
 void define_moves(CLI::App& partition, Plan& plan) {
     auto asked = std::make_shared<PartitionMoves>();
     CLI::App& command = *partition.add_subcommand("moves", "Show the running moves");
-    command.add_flag("--wait", asked->waits, "Follow them to their end, remove their throttle and elect the leaders");
+    command.add_flag("--wait", asked->waits,
+                     "Wait for the moves to finish, then remove their throttle and elect the preferred leaders");
     finish_definition(command, plan, asked, "Examples:\n  moldau partition moves\n  moldau partition moves --wait");
 }
 
 void define_cancel(CLI::App& partition, Plan& plan) {
     auto asked = std::make_shared<PartitionCancel>();
-    CLI::App& command = *partition.add_subcommand("cancel", "Take running moves back, and remove their throttle");
+    CLI::App& command = *partition.add_subcommand("cancel", "Cancel running moves, and remove their throttle");
     auto* topics = add_partition_filters(command, asked->filters, "Topics, or partitions such as orders:0,1");
     auto* all = command.add_flag_callback("--all", [] {}, "All moves")->excludes(topics);
     finish_definition(command, plan, asked, "Examples:\n  moldau partition cancel --all");
@@ -90,11 +94,12 @@ void define_cancel(CLI::App& partition, Plan& plan) {
 
 void define_elect(CLI::App& partition, Plan& plan) {
     auto asked = std::make_shared<PartitionElect>();
-    CLI::App& command = *partition.add_subcommand("elect", "Let the preferred replicas lead");
+    CLI::App& command = *partition.add_subcommand("elect", "Elect the preferred replicas as leaders");
     auto* topics = add_partition_filters(command, asked->filters, "Topics, or partitions (default: all)");
     command
-        .add_flag("--unclean", asked->is_unclean,
-                  "Give partitions without leader one that is not in sync. The records that it lacks are lost")
+        .add_flag(
+            "--unclean", asked->is_unclean,
+            "Elect an out-of-sync replica for partitions that have no leader. Records that this replica lacks are lost")
         ->needs(topics);
     finish_definition(command, plan, asked, "Examples:\n  moldau partition elect");
 }
@@ -104,10 +109,10 @@ void define_elect(CLI::App& partition, Plan& plan) {
 std::array<CLI::Option*, 3> add_move_options(CLI::App& command, MoveOptions& options) {
     return {command.add_flag("--execute", options.execute, "Carry out the plan"),
             add_parsed<std::size_t>(command, "--throttle", options.throttle_bytes, parse_rate,
-                                    "Bytes a second that each broker may copy (default: no limit)")
+                                    "Bytes per second that each broker may copy (default: no limit)")
                 ->type_name("N(KiB|MiB|GiB)"),
             command.add_flag_callback(
-                "--no-wait", [&options] { options.waits = false; }, "End once the moves have started")};
+                "--no-wait", [&options] { options.waits = false; }, "Exit as soon as the moves have started")};
 }
 
 void define_partition(CLI::App& root, Plan& plan) {
@@ -126,19 +131,20 @@ void define_balancer(CLI::App& root, Plan& plan) {
         finish_definition(*group.add_subcommand(name, help), plan, std::make_shared<BalancerVerb>(verb),
                           fmt::format("Examples:\n  moldau balancer {}", name));
     };
-    define(BalancerVerb::status, "status", "Show its state and its last moves, with their reasons");
-    define(BalancerVerb::enable, "enable", "Set moldau.balance.enable for all brokers");
-    define(BalancerVerb::disable, "disable", "Turn it off");
-    define(BalancerVerb::pause, "pause", "Let it start no moves for now");
-    define(BalancerVerb::resume, "resume", "End the pause");
+    define(BalancerVerb::status, "status", "Show the balancer's state, and its latest moves with their reasons");
+    define(BalancerVerb::enable, "enable", "Turn the balancer on (sets moldau.balance.enable for all brokers)");
+    define(BalancerVerb::disable, "disable", "Turn the balancer off");
+    define(BalancerVerb::pause, "pause", "Stop the balancer from starting new moves");
+    define(BalancerVerb::resume, "resume", "Let a paused balancer start moves again");
 }
 
 void define_cluster_moves(CLI::App& cluster, Plan& plan) {
     auto balance = std::make_shared<ClusterBalance>();
     CLI::App& balancing = *cluster.add_subcommand("balance", "Even out replicas, leaders and bytes among the brokers");
     balancing
-        .add_option("-r,--replication-factor", balance->min_replication_factor,
-                    "Give all topics at least so many replicas. From 3 on, a min.insync.replicas of 1 becomes 2")
+        .add_option(
+            "-r,--replication-factor", balance->min_replication_factor,
+            "Give all topics at least this many replicas. With 3 or more, a min.insync.replicas of 1 is raised to 2")
         ->check(whole_number(1, std::numeric_limits<std::int16_t>::max()));
     add_move_options(balancing, balance->options);
     finish_definition(balancing, plan, balance,
@@ -147,23 +153,24 @@ void define_cluster_moves(CLI::App& cluster, Plan& plan) {
                           "  moldau cluster balance --throttle 50MiB --execute");
 
     auto drain = std::make_shared<ClusterDrain>();
-    CLI::App& draining = *cluster.add_subcommand("drain", "Hand a broker's leaderships over, before maintenance");
+    CLI::App& draining = *cluster.add_subcommand("drain", "Move partition leadership off a broker, before maintenance");
     add_broker_id(draining, "BROKER", drain->broker, "The broker's id")->required()->option_text(" ");
-    draining.add_flag("--undo", drain->is_undone, "Let it lead again");
+    draining.add_flag("--undo", drain->is_undone, "Let the broker lead partitions again");
     finish_definition(
         draining, plan, drain,
-        "The broker keeps its replicas, and stays drained over restarts. The exit code is 1 if it still leads\n"
+        "The broker keeps its replicas, and stays drained across restarts. The exit code is 1 if it still leads\n"
         "a partition.\n\nExamples:\n  moldau cluster drain 2\n  moldau cluster drain 2 --undo");
 
     auto decommission = std::make_shared<ClusterDecommission>();
-    CLI::App& emptying = *cluster.add_subcommand("decommission", "Move all replicas off brokers that are to leave");
+    CLI::App& emptying =
+        *cluster.add_subcommand("decommission", "Move all replicas off brokers that you want to remove");
     emptying
         .add_option_function<std::vector<std::string>>(
             "BROKER",
             [decommission](const std::vector<std::string>& texts) {
                 decommission->brokers = or_throw("BROKER", parse_broker_ids(fmt::to_string(fmt::join(texts, ","))));
             },
-            "Ids of the brokers, which may run or be lost")
+            "Ids of the brokers; they may be running or lost")
         ->required()
         ->option_text(" ");
     add_move_options(emptying, decommission->options);

@@ -13,11 +13,13 @@ void define_perf(CLI::App& root, Plan& plan) {
         return size;
     };
     add_parsed<std::size_t>(command, "-s,--record-size", asked->record_bytes, parse_record_size,
-                            "Size of each (default 1KiB)")
+                            "Size of each record (default 1KiB)")
         ->type_name("N(B|KiB)");
     command.add_option("-p,--partitions", asked->partitions, "Partitions of the topic (default 6)")
         ->check(whole_number(1));
-    command.add_option("-r,--replication-factor", asked->replication_factor, "Its replicas (default: the cluster's)")
+    command
+        .add_option("-r,--replication-factor", asked->replication_factor,
+                    "Replication factor of the topic (default: the cluster's)")
         ->check(whole_number(1, std::numeric_limits<std::int16_t>::max()));
     command
         .add_option_function<std::string>(

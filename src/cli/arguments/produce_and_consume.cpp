@@ -24,14 +24,13 @@ void add_record_options(CLI::App& command, Produce& asked) {
             },
             help);
     };
-    optional_text("-k,--key-separator", asked.key_separator, "What stands between key and value, such as : or \\t");
+    optional_text("-k,--key-separator", asked.key_separator, "The separator between key and value, such as : or \\t");
     optional_text("--header-separator", asked.header_separator,
-                  "What stands behind the headers (name=value,name=value) of a line");
-    optional_text("--null", asked.null_marker, "A key or value of this text is sent as null");
-    command.add_flag(
-        "--raw", asked.raw,
-        "Send the bytes of each line as they are: text loses the carriage return of Windows and a byte order "
-        "mark, and UTF-16 is refused");
+                  "The separator after the headers (name=value,name=value) at the start of a line");
+    optional_text("--null", asked.null_marker, "Send a key or value that equals this text as null");
+    command.add_flag("--raw", asked.raw,
+                     "Send the bytes of each line unchanged. Without this flag, Windows carriage returns and a byte "
+                     "order mark are removed, and UTF-16 is rejected");
     const auto parse_header = [](std::string_view text) -> Result<KeyValues> {
         MOLDAU_TRY(header, parse_key_value(text));
         return KeyValues{std::move(header)};
@@ -67,7 +66,7 @@ void add_transaction_options(CLI::App& command, Produce& asked) {
                 options().id = text == "true" ? "" : text;
             },
             "Send all records in one transaction, or in several with the flags below. A later producer with the same "
-            "ID ends what this one leaves open (default: an ID of its own)")
+            "ID aborts a transaction that this one leaves open (default: a unique ID)")
         ->type_name("[ID]")
         ->expected(0, 1);
     group
@@ -84,7 +83,7 @@ void add_transaction_options(CLI::App& command, Produce& asked) {
                 if (age == runtime::Duration(0)) throw_wrong_value("--transaction-duration", "it must not be 0");
                 options().max_age = age;
             },
-            "Commit so long after a transaction's first record, such as 5s; a number alone is in ms")
+            "Commit this long after a transaction's first record, such as 5s; a number alone is in ms")
         ->type_name("N(ms|s|m|h|d)");
     group
         ->add_option_function<std::string>(
@@ -95,18 +94,18 @@ void add_transaction_options(CLI::App& command, Produce& asked) {
                     throw_wrong_value("--transaction-timeout", fmt::format("'{}' is longer than 24d", text));
                 options().timeout = timeout;
             },
-            "After so long the cluster aborts a transaction that is still open (default 60s)")
+            "The cluster aborts a transaction that stays open for this long (default 60s)")
         ->type_name("N(ms|s|m|h|d)");
 }
 
 void add_filter_options(CLI::App& command, Consume& asked) {
-    auto* group = command.add_option_group("Filter", "Print only some records, by one of");
+    auto* group = command.add_option_group("Filter", "Print only matching records; choose one");
     const auto add = [group, &asked](const char* flag, FilterKind kind, const char* help) {
         const auto parse = [kind](std::string_view text) { return parse_filter(kind, text, parse_time_ms); };
         add_parsed<std::shared_ptr<const RecordFilter>>(*group, flag, asked.filter, parse, help);
     };
-    add("--grep", FilterKind::text, "The key, the value or a header has this text, in upper or lower case");
-    add("--regex", FilterKind::regex, "The same for a regular expression");
+    add("--grep", FilterKind::text, "The key, the value or a header contains this text, ignoring case");
+    add("--regex", FilterKind::regex, "Like --grep, but with a regular expression");
     add("--where", FilterKind::fields,
         "Compare fields of JSON or of decoded records, headers, or the timestamp: 'value.total >= 10 and "
         "header.origin = web and timestamp < 2026-01-31'");
@@ -120,9 +119,9 @@ void check_share_group(const CLI::App& command, const std::string& group) {
     constexpr const char* by_loss = "no other member would get the records that are not printed";
     const std::initializer_list<std::pair<const char*, const char*>> replaced{
         {"--group", "a member belongs to one group"},
-        {"--partition", "the group says who reads which partition"},
-        {"--exit-at-end", "--idle-timeout or --max-count ends the command"},
-        {"--until", "--idle-timeout or --max-count ends the command"},
+        {"--partition", "the group assigns the partitions"},
+        {"--exit-at-end", "use --idle-timeout or --max-count to end the command"},
+        {"--until", "use --idle-timeout or --max-count to end the command"},
         {"--grep", by_loss},
         {"--regex", by_loss},
         {"--where", by_loss},
@@ -146,8 +145,8 @@ void define_produce(CLI::App& root, Plan& plan) {
     command
         .add_option_function<std::int32_t>(
             "-p,--partition", [asked](std::int32_t index) { asked->partition = index; },
-            "Send to this partition only (default: by the key as Java clients do; without a key batch by batch in "
-            "turn)")
+            "Send to this partition only (default: chosen by the key, as in Java clients; records without a key go to "
+            "each partition in turn, one batch at a time)")
         ->check(whole_number(0));
     add_record_options(command, *asked);
     auto* json =
@@ -190,11 +189,10 @@ void define_produce(CLI::App& root, Plan& plan) {
                  "--key-separator, --header-separator and --null say how a line is read, such as --key-separator :");
     add_connect_options(command, plan, false);
     command.footer(
-        "A line ends with a line feed, which is not sent; nor is a carriage return before it, unless --raw is given. "
-        "Only the\n"
-        "first --key-separator of a line separates, so that values may hold it, too. The topic must be there: 'moldau "
-        "topic\n"
-        "create' makes it. Records that were not acknowledged are counted, and the exit code is 1.\n"
+        "Each line becomes one record, without its line feed. A carriage return before the line feed is removed too,\n"
+        "unless you give --raw. A line is split at its first --key-separator, so the value may contain the separator.\n"
+        "The topic must exist; create it with 'moldau topic create'. If records are not acknowledged, the command\n"
+        "reports their number and exits with 1.\n"
         "\nExamples:\n  moldau topic create numbers words listing\n"
         "  seq 1000000 | moldau produce numbers\n"
         "  echo 'user-1:hello' | moldau produce words --key-separator :\n"
@@ -221,7 +219,7 @@ void define_consume(CLI::App& root, Plan& plan) {
     CLI::App& command = *root.add_subcommand("consume", "Print, search or copy the records of topics");
     add_topics(command, "TOPIC,--topic", asked->more_topics, parse_topics, "The topics")->required();
 
-    auto* start = command.add_option_group("Start", "Where to begin (default: latest), one of");
+    auto* start = command.add_option_group("Start", "Where to begin (default: latest); choose one");
     start->add_flag_callback(
         "--from-beginning", [asked] { asked->start = {Kind::earliest, 0}; }, "At the first record");
     auto* offset =
@@ -233,9 +231,8 @@ void define_consume(CLI::App& root, Plan& plan) {
             const Moment moment = or_throw("--since", parse_moment(text));
             asked->start = {moment.is_before_now ? Kind::ago : Kind::time, moment.ms};
         },
-        "At the first record of that time: 2026-01-31, 2026-01-31T10:20:30 (UTC without a zone such as +01:00), "
-        "seconds "
-        "or milliseconds since 1970, or a time span before now such as 2h or 7d");
+        "At the first record at or after this time: 2026-01-31, 2026-01-31T10:20:30 (UTC unless you add a zone such as "
+        "+01:00), seconds or milliseconds since 1970, or a time span before now such as 2h or 7d");
     start->require_option(0, 1);
 
     auto* partition = command.add_option("-p,--partition", asked->partitions, "Only this partition; may be repeated")
@@ -244,48 +241,50 @@ void define_consume(CLI::App& root, Plan& plan) {
     command
         .add_option_function<std::int64_t>(
             "-n,--max-count,--max-messages", [asked](std::int64_t count) { asked->max_count = count; },
-            "End after so many records, of all partitions together")
+            "Exit after this many records, counted across all partitions")
         ->check(whole_number(0, std::numeric_limits<std::int64_t>::max()));
-    command.add_flag("-e,--exit-at-end", asked->exit_at_end, "End where the partitions ended when the command began");
+    command.add_flag("-e,--exit-at-end", asked->exit_at_end,
+                     "Exit at the end offsets that the partitions had when the command started");
     add_parsed<Moment>(command, "--until", asked->until, parse_moment,
-                       "End each partition before its first record of that time, or else at its end. Written as for "
-                       "--since; the default start is then the first record")
+                       "Stop reading each partition before its first record at or after this time, or else at its end. "
+                       "Takes the same formats as --since. With --until, reading starts at the first record by default")
         ->type_name("TIME");
     add_filter_options(command, *asked);
     add_parsed<runtime::Duration>(command, "--idle-timeout", asked->idle_timeout, parse_timeout,
-                                  "End when no record has come for so long")
+                                  "Exit when no record has arrived for this long")
         ->type_name("N(ms|s|m|h|d)");
     auto* format = command.add_option_function<std::string>(
         "-f,--format", [asked](const std::string& text) { asked->format = text; },
-        "How to print a record: %k key, %v value, %h headers, %t topic, %p partition, %o offset, %T time in ms, "
-        "%K and %V their sizes, %%; \\n, \\t, \\0, \\xHH");
-    command.add_flag("--json", asked->json, "Print a JSON object a line")->excludes(format);
+        "How to print a record: %k key, %v value, %h headers, %t topic, %p partition, %o offset, %T time in ms, %K key "
+        "size, %V value size, %%; \\n, \\t, \\0, \\xHH");
+    command.add_flag("--json", asked->json, "Print each record as one line of JSON")->excludes(format);
     auto* decode = command.add_flag("--decode", asked->decode,
                                     "Print keys and values that name a schema (Avro, Protobuf, JSON Schema) as JSON");
     add_registry_option(command, plan)->needs(decode);
-    command.add_option("--null", asked->null_text, "What stands for a null key or value (default: nothing)");
+    command.add_option("--null", asked->null_text, "The text to print for a null key or value (default: nothing)");
     auto* committed = command.add_flag("--read-committed", asked->read_committed,
                                        "Leave out records of open and aborted transactions");
     command
         .add_option_function<std::string>(
             "--isolation-level",
             [asked](const std::string& level) { asked->read_committed = level == "read_committed"; },
-            "read_committed is --read-committed")
+            "read_committed is the same as --read-committed")
         ->check(CLI::IsMember({"read_committed", "read_uncommitted"}))
         ->excludes(committed);
     add_replaced(command, {"--property", "--formatter-property"},
                  "--format says what is printed, such as --format '%k\\t%v\\n' for keys and values; or --json");
     auto* group = command.add_option(
         "-g,--group", asked->group,
-        "Share one topic with the other members of this group, and go on behind what they have committed");
+        "Read one topic as a member of this consumer group, starting at the group's committed offsets");
     auto* share_group = command.add_option(
         "--share-group", asked->share_group,
         "Use the topic as a queue: each record goes to one member of this share group, and is accepted once printed");
     add_connect_options(command, plan, false);
     command.footer(
-        "Without --exit-at-end or --max-count it goes on until it is interrupted.\n"
-        "With --group, what was printed is committed every few seconds and at the end; where the group has committed\n"
-        "nothing yet it begins at the end of a partition, or with --from-beginning at the first record.\n"
+        "Without --exit-at-end or --max-count, the command runs until you interrupt it.\n"
+        "With --group, the offsets of printed records are committed every few seconds and at exit. A partition without "
+        "a\n"
+        "committed offset is read from its end, or with --from-beginning from its first record.\n"
         "\nExamples, after 'moldau topic create orders' and 'seq 1000 | moldau produce orders':\n"
         "  moldau consume orders --from-beginning --exit-at-end\n"
         "  moldau consume orders --offset -10 --exit-at-end --format '%p@%o %k=%v\\n'\n"
@@ -297,7 +296,7 @@ void define_consume(CLI::App& root, Plan& plan) {
         asked->more_topics.erase(asked->more_topics.begin());
         if ((!group->empty() || !share_group->empty()) && (!asked->more_topics.empty() || is_pattern(asked->topic)))
             throw_wrong_value(group->empty() ? "--share-group" : "--group",
-                              "with it the command reads one topic, and takes no pattern");
+                              "this option needs exactly one topic, and no pattern");
         if (!group->empty() && asked->until) throw_wrong_value("--group", "it excludes --until");
         if (asked->until && start->count_all() == 0) asked->start = {Kind::earliest, 0};
         if (!share_group->empty()) check_share_group(command, asked->share_group);
@@ -305,11 +304,12 @@ void define_consume(CLI::App& root, Plan& plan) {
         for (const CLI::Option* other : {offset, since})
             if (!group->empty() && !other->empty())
                 throw_wrong_value("--group",
-                                  fmt::format("with it the offsets that the group has committed say where to "
-                                              "begin, not {}; 'moldau group reset-offsets' moves them",
+                                  fmt::format("it cannot be combined with {}, because a group starts at its committed "
+                                              "offsets; change them with 'moldau group reset-offsets'",
                                               other->get_name()));
         if (!group->empty() && !partition->empty())
-            throw_wrong_value("--group", "with it the group says who reads which partition, not --partition");
+            throw_wrong_value("--group",
+                              "it cannot be combined with --partition, because the group assigns the partitions");
         std::ranges::sort(asked->partitions);
         const auto twice = std::ranges::unique(asked->partitions);
         asked->partitions.erase(twice.begin(), twice.end());

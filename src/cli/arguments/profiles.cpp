@@ -8,8 +8,8 @@ namespace moldau::cli {
 
 Result<std::string> profile_path(std::string_view name, const Variables& variables) {
     if (!is_plain_name(name, "._-"))
-        return fail(Errc::invalid, fmt::format("'{}' is not the name of a profile, which has letters, digits, '.', '_' "
-                                               "and '-'; --command-config takes a path",
+        return fail(Errc::invalid, fmt::format("'{}' is not the name of a profile: use only letters, digits, '.', '_' "
+                                               "and '-'. To give a path, use --command-config",
                                                name));
     if (name.ends_with(".properties")) name.remove_suffix(std::string_view(".properties").size());
     std::string folder = variables("XDG_CONFIG_HOME").value_or("");

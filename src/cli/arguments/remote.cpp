@@ -12,14 +12,14 @@ namespace {
 
 CLI::Option* add_stored_topics(CLI::App& command, RemoteCommand& asked) {
     return add_repeated(command, "--topics", asked.topics, parse_topics,
-                        "Only these: names and patterns, with commas between");
+                        "Only these topics: names or patterns, separated by commas");
 }
 
 void add_list_options(CLI::App& command, RemoteCommand& asked) {
     CLI::Option* topics = add_stored_topics(command, asked);
     CLI::Option* partitions = command.add_flag("--partitions", asked.shows_partitions,
                                                "Read all manifests, and show the offsets of each partition");
-    command.add_flag("--backups", asked.shows_backups, "Show the backups of clusters instead")
+    command.add_flag("--backups", asked.shows_backups, "List the cluster backups instead of the topics")
         ->excludes(topics)
         ->excludes(partitions);
 }
@@ -37,37 +37,42 @@ bool needs_cluster(RemoteCommand::Verb verb) {
 void add_backup_option(CLI::App& command, RemoteCommand& asked) {
     command
         .add_option("--backup", asked.backup,
-                    "As 'remote list --backups' shows it; without the time, or as a cluster's id, the newest")
+                    "The backup's name from 'remote list --backups'. Omit the time, or give a cluster id, to get the "
+                    "newest backup")
         ->type_name("NAME");
 }
 
 void add_forget_options(CLI::App& command, RemoteCommand& asked) {
-    command.add_option("OWNER", asked.backup, "The part of its backups' names before the slash")
+    command
+        .add_option("OWNER", asked.backup,
+                    "The cluster to forget: the part before the slash in its backups' names ('remote list --backups')")
         ->required()
         ->transform(without_carriage_return)
         ->option_text(" ");
-    command.add_flag("--accept-loss", asked.accepts_loss,
-                     "Remove them although they are the last copy of records, or their cluster may still run");
+    command.add_flag(
+        "--accept-loss", asked.accepts_loss,
+        "Remove the objects even if they are the last copy of records, or if their cluster may still be running");
     command.add_flag("--execute", asked.executes, "Remove the objects; without it, only show them");
 }
 
 void add_restore_options(CLI::App& command, RemoteCommand& asked) {
     CLI::Option* topics = add_stored_topics(command, asked);
     add_parsed<std::string>(command, "--as", asked.new_name, parse_new_topic_name,
-                            "Restore the one topic of --topics under this name, beside the present one")
+                            "Restore under this new name and keep the existing topic; --topics must name one topic")
         ->type_name("NAME")
         ->needs(topics);
     add_parsed<Moment>(
         command, "--at", asked.at, parse_moment,
-        "End at the newest complete backup before this time (UTC unless it names a zone), or so long ago")
+        "Restore up to the newest complete backup before this time (UTC unless you add a zone; 2h means two hours ago)")
         ->type_name("TIME");
     add_repeated(command, "--set", asked.settings, parse_settings, "Replace a setting of the restored topics")
         ->type_name("KEY=VALUE");
     add_backup_option(command, asked);
-    command.add_flag("--after-gaps", asked.begins_after_gaps,
-                     "Where segments are missing, restore the later records instead of the earlier ones");
+    command.add_flag(
+        "--after-gaps", asked.begins_after_gaps,
+        "If segments are missing, restore the records after the last gap instead of those before the first gap");
     command.add_flag("--accept-loss", asked.accepts_loss,
-                     "Restore although less returns than the backup promises; the plan names the loss");
+                     "Restore even if the backup is incomplete or damaged; the plan lists what is lost");
     command.add_flag("--execute", asked.executes, "Restore; without it, only show what would be restored");
     add_wait(command, asked.wait, "How long the replicas may take for each step (default 10m)");
 }
@@ -100,22 +105,24 @@ void define_remote(CLI::App& root, Plan& plan) {
                                    verb == RemoteCommand::Verb::forget ? " lr7z_0A1T7-rB_TesGAw1g" : ""));
         command.callback([asked, &plan] { plan.command = *asked; });
     };
-    define(RemoteCommand::Verb::check, "check", "Try the store's address, credentials and rights",
+    define(RemoteCommand::Verb::check, "check", "Test the store's address, credentials and permissions",
            "It writes two small objects and deletes them again.");
-    define(RemoteCommand::Verb::list, "list", "List the topics in the store, without a cluster",
+    define(RemoteCommand::Verb::list, "list", "List the topics in the store; needs no running cluster",
            "With --partitions the exit code is 1 if a segment cannot be used.");
     define(RemoteCommand::Verb::orphans, "orphans",
-           "Find objects that the cluster has forgotten, and those that it misses",
+           "Find objects that the cluster no longer tracks, and objects that are missing from the store",
            "It changes nothing. The exit code is 1 if it finds any.");
     define(
         RemoteCommand::Verb::restore, "restore",
         "Rebuild topics, settings, ACLs, group offsets and schemas from the store",
-        "It adds only what the cluster lacks, and can be repeated. The exit code is 1 if less returns than the backup "
-        "promises, and no flag accepts that.");
-    define(RemoteCommand::Verb::verify, "verify", "Read all objects of a backup and check them, without a cluster",
+        "The command adds only what the cluster lacks, so you can repeat it. If the backup is incomplete or damaged,\n"
+        "the exit code is 1, unless you accept the loss with --accept-loss or --after-gaps.");
+    define(RemoteCommand::Verb::verify, "verify",
+           "Read all objects of a backup and check them; needs no running cluster",
            "The exit code is 1 if the backup is incomplete, or an object is missing or damaged.");
-    define(RemoteCommand::Verb::forget, "forget", "Remove the backups and segments of a cluster that is gone",
-           "It asks a living cluster of the store, whose own objects it never removes.");
+    define(
+        RemoteCommand::Verb::forget, "forget", "Remove the backups and segments of a cluster that is gone",
+        "The command connects to a running cluster that uses the same store. It never removes that cluster's objects.");
 }
 
 }  // namespace moldau::cli

@@ -22,10 +22,10 @@ void add_rule_parts(CLI::App& command, RuleCommand& asked) {
         const auto take = [&asked, name](const std::string& value) { asked.parts[std::string(name)] = value; };
         command.add_option_function<std::string>(fmt::format("--{}", name), take, help)->type_name(type);
     };
-    add(part::prefix, "TEXT", "The rule is for the topics whose names begin so (default: all)");
-    add(part::pattern, "REGEX", "The whole name must match it");
+    add(part::prefix, "TEXT", "Apply the rule to topics whose names start with this text (default: all)");
+    add(part::pattern, "REGEX", "A regular expression that the whole topic name must match");
     add(part::partitions, "RANGE", "Allowed numbers of partitions, such as 1..12");
-    add(part::replicas, "RANGE", "Allowed replication factors, such as 3..");
+    add(part::replicas, "RANGE", "Allowed replication factors, such as 3.. for at least 3");
     const auto take_settings = [&asked](const std::vector<std::string>& texts) {
         for (const std::string& text : texts) {
             const auto [key, value] = or_throw("--config", parse_key_value(text));
@@ -34,10 +34,11 @@ void add_rule_parts(CLI::App& command, RuleCommand& asked) {
     };
     command
         .add_option_function<std::vector<std::string>>(
-            "-c,--config", take_settings, "A setting's allowed range, or its values with | between; may be repeated")
+            "-c,--config", take_settings,
+            "A setting's allowed range (key=MIN..MAX) or values (key=A|B); may be repeated")
         ->type_name("KEY=ALLOWED")
         ->allow_extra_args(false);
-    command.add_flag("--dry-run", asked.is_dry_run, "Only list the existing topics that would break it");
+    command.add_flag("--dry-run", asked.is_dry_run, "Only list the existing topics that would break the rule");
 }
 
 }  // namespace
@@ -65,7 +66,7 @@ void define_rules(CLI::App& root, Plan& plan) {
             plan.command = *asked;
         });
     };
-    define(set, "set", "Create a rule, or replace all of its parts",
+    define(set, "set", "Create a rule, or replace an existing rule completely",
            "Examples:\n  moldau rule set all --partitions 1..24 --replicas 3 -c retention.ms=..604800000\n"
            "  moldau rule set billing --prefix billing. --partitions 1..200 -c 'cleanup.policy=delete|compact'");
     define(remove, "delete", "Delete a rule", "Examples:\n  moldau rule delete billing");

@@ -43,11 +43,13 @@ void define_node_command(CLI::App& sandbox, Plan& plan, const std::string& verb,
                  "How long to wait for the cluster (default 30s)");
     add_json_flag(command, plan);
     command.footer(fmt::format(
-        "{}MOLDAU_SANDBOX names the sandbox. Without it, the command takes your only running one.\n\nExamples:\n  "
-        "moldau sandbox {}{}",
-        is_status ? ""
-                  : "The command returns once the cluster has reacted: partitions have running leaders, and their "
-                    "running\nreplicas are in sync. While most controllers are down, it returns at once.\n",
+        "{}MOLDAU_SANDBOX chooses the sandbox. You need not set it if only one of your sandboxes is running.\n\n"
+        "Examples:\n"
+        "  moldau sandbox {}{}",
+        is_status
+            ? ""
+            : "The command returns once the cluster has reacted: partitions have running leaders, and their running\n"
+              "replicas are in sync. While a majority of controllers is down, it returns at once.\n",
         verb, is_status ? " --json" : " 2"));
     command.callback([asked, &plan] { plan.command = *asked; });
 }
@@ -74,7 +76,9 @@ void add_sandbox_options(CLI::App& sandbox, SandboxRun& asked) {
         ->allow_extra_args(false)
         ->type_name("KEY=VALUE");
     sandbox.add_flag("--secure", asked.is_secure, "Use TLS, logins and ACLs, with the users admin and guest");
-    sandbox.add_option("--data-dir", asked.data_directory, "Keep the data in this directory, and start from them")
+    sandbox
+        .add_option("--data-dir", asked.data_directory,
+                    "Keep the data in this directory, and reuse it at the next start")
         ->check(CLI::Validator([](const std::string& text) { return text.empty() ? "it must not be empty" : ""; }, ""))
         ->type_name("DIR");
     CLI::Option* port = sandbox.add_option("--port", asked.port, "The port of the first node (default: a free one)")
@@ -102,10 +106,10 @@ void define_sandbox(CLI::App& root, Plan& plan, const std::vector<std::string>& 
     add_sandbox_options(sandbox, *asked);
     add_json_flag(sandbox, plan);
     define_node_command(sandbox, plan, "status", "Show the addresses of a running sandbox and the state of its nodes");
-    define_node_command(sandbox, plan, "kill", "End nodes at once, as in a crash");
-    define_node_command(sandbox, plan, "stop", "Stop nodes, which first hand their partitions to the others");
+    define_node_command(sandbox, plan, "kill", "Kill nodes at once, as in a crash");
+    define_node_command(sandbox, plan, "stop", "Stop nodes gracefully; they first hand leadership to the other nodes");
     define_node_command(sandbox, plan, "start", "Start nodes again that were killed, stopped or paused");
-    define_node_command(sandbox, plan, "pause", "Freeze nodes, whose connections stay open but get no response");
+    define_node_command(sandbox, plan, "pause", "Freeze nodes; their connections stay open, but they do not respond");
     define_node_command(sandbox, plan, "resume", "Let paused nodes continue");
     sandbox.footer(
         R"(With '-- COMMAND' at the end, the sandbox runs that command, and exits with its exit code. The command gets the

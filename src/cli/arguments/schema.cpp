@@ -9,7 +9,8 @@ namespace {
 Result<std::int32_t> parse_schema_version(std::string_view text) {
     if (text == "latest") return latest_version;
     const std::int32_t version = parse_number<std::int32_t>(text).value_or(0);
-    if (version < 1) return fail(Errc::invalid, fmt::format("'{}' is no version: a number from 1 on, or latest", text));
+    if (version < 1)
+        return fail(Errc::invalid, fmt::format("'{}' is not a version; use a number of at least 1, or latest", text));
     return version;
 }
 
@@ -43,7 +44,7 @@ void finish_schema_command(CLI::App& command, Plan& plan, std::shared_ptr<Asked>
                  "How long to wait for a response (default 30s)");
     command
         .add_option("--command-config", plan.connect.command_config,
-                    "Settings for TLS and the login (or MOLDAU_COMMAND_CONFIG)")
+                    "A properties file with TLS and login settings (or MOLDAU_COMMAND_CONFIG)")
         ->type_name("FILE");
     add_profile_option(command, plan);
     add_output_option(command, plan);
@@ -68,7 +69,7 @@ void define_schema_list(CLI::App& group, Plan& plan) {
     auto asked = std::make_shared<SchemaList>();
     CLI::App& command = *group.add_subcommand("list", "List the subjects, or the versions of one");
     auto* subject = add_subject(command, asked->subject, "List all versions of this subject");
-    command.add_option("--prefix", asked->prefix, "Only subjects that begin like this")->excludes(subject);
+    command.add_option("--prefix", asked->prefix, "Only subjects that start with this text")->excludes(subject);
     finish_schema_command(command, plan, asked,
                           "Without SUBJECT it shows the latest version of each.\n"
                           "\nExamples:\n  moldau schema list\n  moldau schema list orders-value -o json");
@@ -91,7 +92,7 @@ void define_schema_get(CLI::App& group, Plan& plan) {
         "\nExamples:\n  moldau schema get orders-value\n  moldau schema get orders-value --version 1\n"
         "  moldau schema get --id 1");
     command.callback([asked, &plan] {
-        if (asked->subject.empty() && !asked->id) throw_wrong_value("SUBJECT", "it is required, or --id");
+        if (asked->subject.empty() && !asked->id) throw_wrong_value("SUBJECT", "give either a subject or --id");
         plan.command = SchemaCommand(*asked);
     });
 }
@@ -110,7 +111,7 @@ void define_schema_check(CLI::App& group, Plan& plan) {
     auto asked = std::make_shared<SchemaCheck>();
     CLI::App& command = *group.add_subcommand("check", "Check whether a schema is compatible with a subject");
     add_schema_file(command, asked->subject, asked->file);
-    command.add_flag("--allow-new", asked->allows_new, "A subject without versions is no error");
+    command.add_flag("--allow-new", asked->allows_new, "Succeed if the subject has no versions yet");
     finish_schema_command(command, plan, asked,
                           "It changes nothing. The exit code is 1 if the schema is not compatible, and 4 if the\n"
                           "subject has no versions.\n"
@@ -124,7 +125,7 @@ void define_schema_delete(CLI::App& group, Plan& plan) {
     add_parsed<std::int32_t>(command, "--version", asked->version, parse_schema_version,
                              "Only this version: a number, or latest");
     command.add_flag("--permanent", asked->is_permanent,
-                     "Also forget the schemas, so that their records cannot be decoded");
+                     "Delete the schemas permanently; records that use them can no longer be decoded");
     finish_schema_command(command, plan, asked,
                           "Without --permanent, the schemas can still be read by their ids.\n"
                           "\nExamples:\n  moldau schema delete orders-value --version 1\n"
@@ -133,16 +134,19 @@ void define_schema_delete(CLI::App& group, Plan& plan) {
 
 void define_schema_set_highest_id(CLI::App& group, Plan& plan) {
     auto asked = std::make_shared<SchemaSetHighestId>();
-    CLI::App& command = *group.add_subcommand("set-highest-id", "Choose the id after which new ids begin");
-    command.add_option("ID", asked->id, "At least the highest id that a record may carry")
+    CLI::App& command =
+        *group.add_subcommand("set-highest-id", "Set the highest used schema id; new schemas get ids above it");
+    command.add_option("ID", asked->id, "Must be at least the highest schema id that any record uses")
         ->required()
         ->check(whole_number(0))
         ->option_text(" ");
-    finish_schema_command(command, plan, asked,
-                          "It repairs a registry after the import of too high an id, whose versions must be deleted\n"
-                          "permanently first. Ids above ID are given again, so their old records would be misread.\n"
-                          "For a context, use --registry URL/contexts/.name.\n"
-                          "\nExamples:\n  moldau schema set-highest-id 10000");
+    finish_schema_command(
+        command, plan, asked,
+        "Use this command after a schema was imported with an id that is too high. First delete that schema's "
+        "versions\n"
+        "permanently. Ids above ID are assigned again, so old records with such an id would be decoded wrongly.\n"
+        "For a context, use --registry URL/contexts/.name.\n"
+        "\nExamples:\n  moldau schema set-highest-id 10000");
 }
 
 /// `prefix`: "--" for values, "--key-" for keys.
@@ -178,7 +182,7 @@ void add_schema_choice(CLI::App& group, const std::string& prefix, std::string_v
 CLI::Option* add_registry_option(CLI::App& command, Plan& plan) {
     return command
         .add_option("--registry", plan.connect.registry,
-                    "The schema registry; commas between several nodes (or MOLDAU_REGISTRY; default "
+                    "The schema registry's URL, or several separated by commas (or MOLDAU_REGISTRY; default "
                     "http://127.0.0.1:8081)")
         ->type_name("URL");
 }

@@ -29,16 +29,16 @@ void define_user_set(CLI::App& user, Plan& plan, const std::string& verb, const 
         ->excludes(file);
     command
         .add_option("--write-config", asked->client_file,
-                    "Write the user's settings for clients; the password is random unless one is given")
+                    "Write a client properties file for this user; the password is random unless one is given")
         ->type_name("FILE");
     command.add_option("--mechanism", asked->mechanisms, "Only this mechanism (default: both)")
         ->transform(CLI::IsMember({"SCRAM-SHA-256", "SCRAM-SHA-512"}, CLI::ignore_case))
         ->allow_extra_args(false);
-    command.add_option("--iterations", asked->iterations, "Of the password's hash (default 4096)")
+    command.add_option("--iterations", asked->iterations, "Iterations of the password hash (default 4096)")
         ->check(whole_number(4096, 16384));
     add_connect_options(command, plan, false);
     command.footer(
-        fmt::format("Without a flag for the password, the command asks for it.\n\nExamples:\n"
+        fmt::format("Without a flag for the password, the command prompts for it.\n\nExamples:\n"
                     "  moldau user {0} alice --write-config alice.properties\n"
                     "  moldau user {0} bob --password-env BOB_PASSWORD",
                     verb));
@@ -86,11 +86,12 @@ void define_quota_change(CLI::App& quota, Plan& plan, bool is_removal) {
         const char* help;
     };
     constexpr Kind kinds[] = {
-        {"--produce", "producer_byte_rate", "Bytes a second that may be produced to each broker"},
-        {"--consume", "consumer_byte_rate", "Bytes a second that may be fetched from each broker"},
-        {"--request-percentage", "request_percentage", "Share of one processor of each broker"},
-        {"--mutations", "controller_mutation_rate", "Partitions a second that may be created or deleted"},
-        {"--connections", "connection_creation_rate", "New connections a second, of an ip"}};
+        {"--produce", "producer_byte_rate", "Bytes per second that may be produced to each broker"},
+        {"--consume", "consumer_byte_rate", "Bytes per second that may be fetched from each broker"},
+        {"--request-percentage", "request_percentage",
+         "Request time allowed on each broker, in percent of one processor"},
+        {"--mutations", "controller_mutation_rate", "Partitions per second that may be created or deleted"},
+        {"--connections", "connection_creation_rate", "New connections per second from an IP address"}};
     auto asked = std::make_shared<QuotaChange>();
     CLI::App& command =
         is_removal ? *quota.add_subcommand("remove", "Remove the named quotas, or all of a user, client or address")
@@ -126,17 +127,17 @@ void define_security_init(CLI::App& security, Plan& plan) {
     command.add_option("DIR", asked->directory, "A new directory for the files")->required();
     command
         .add_option("--hosts", asked->hosts,
-                    "The name or address of each node, commas between (default: one node on localhost)")
+                    "The name or address of each node, separated by commas (default: one node on localhost)")
         ->delimiter(',');
-    command.add_option("--port", asked->port, "For clients; the controller gets the next one (default 9092)")
+    command.add_option("--port", asked->port, "The port for clients; the controller uses the next port (default 9092)")
         ->check(whole_number(1, 65000));
     command
         .add_option("--node-dir", asked->node_directory,
-                    "Where each node will have the files of DIR/node<n> (default: there)")
+                    "The directory on each node into which you will copy DIR/node<n> (default: use the files in place)")
         ->type_name("DIR");
     command
         .add_option("--log-dir", asked->log_directory,
-                    "Where each node keeps its data (default: data beside its files)")
+                    "Where each node keeps its data (default: the directory 'data' next to its files)")
         ->type_name("DIR");
     command.add_option("--days", asked->days, "How long the nodes' certificates are valid (default 730)")
         ->check(whole_number(1, 7000));
@@ -160,17 +161,20 @@ void define_tokens(CLI::App& root, Plan& plan) {
 
     auto listing = std::make_shared<TokenList>();
     CLI::App& list = *token.add_subcommand("list", "List the tokens that you may describe, without their secrets");
-    add_token_owner(list, listing->owner, "Only those of this user");
+    add_token_owner(list, listing->owner, "Only the tokens of this user");
     add_connect_options(list, plan);
     list.footer("Examples:\n  moldau token list --owner alice");
     list.callback([listing, &plan] { plan.command = SecurityCommand(*listing); });
 
     auto asked = std::make_shared<TokenExpire>();
-    CLI::App& expire = *token.add_subcommand("expire", "End tokens now");
+    CLI::App& expire = *token.add_subcommand("expire", "Expire tokens now");
     auto* ids = expire.add_option("TOKEN", asked->ids, "The ids of the tokens");
     add_token_owner(expire, asked->owner, "All tokens of this user")->excludes(ids);
     add_connect_options(expire, plan, false);
-    expire.footer("The tokens of others need Alter on the cluster.\n\nExamples:\n  moldau token expire --owner alice");
+    expire.footer(
+        "To expire other users' tokens, you need the Alter permission on the cluster.\n\n"
+        "Examples:\n"
+        "  moldau token expire --owner alice");
     expire.callback([asked, &plan] {
         if (asked->ids.empty() && asked->owner.empty()) throw CLI::RequiredError("TOKEN or --owner");
         plan.command = SecurityCommand(*asked);
@@ -195,7 +199,9 @@ void define_users(CLI::App& root, Plan& plan) {
     add_user_name(removal, asked->name);
     add_connect_options(removal, plan, false);
     removal.footer(
-        "Open connections go on, so revoke the user's ACLs too.\n\nExamples:\n  moldau user delete alice\n"
+        "The user's open connections keep working, so revoke the user's ACLs too.\n\n"
+        "Examples:\n"
+        "  moldau user delete alice\n"
         "  moldau acl revoke alice --all");
     removal.callback([asked, &plan] { plan.command = SecurityCommand(*asked); });
 
@@ -216,15 +222,17 @@ void define_quotas(CLI::App& root, Plan& plan) {
 }
 
 void define_security(CLI::App& root, Plan& plan) {
-    CLI::App& security = *root.add_subcommand("security", "Set up a secured cluster, and check a client's way into it");
+    CLI::App& security =
+        *root.add_subcommand("security", "Set up a secured cluster, and test a client's connection to it");
     security.require_subcommand(1);
     define_security_init(security, plan);
 
     auto renewal = std::make_shared<SecurityRenew>();
-    CLI::App& renew =
-        *security.add_subcommand("renew", "Issue new certificates for the nodes of 'moldau security init'");
-    renew.add_option("DIR", renewal->directory, "The directory of 'moldau security init'")->required();
-    renew.add_option("--days", renewal->days, "How long they are valid (default 730)")->check(whole_number(1, 7000));
+    CLI::App& renew = *security.add_subcommand(
+        "renew", "Issue new certificates for nodes that were set up with 'moldau security init'");
+    renew.add_option("DIR", renewal->directory, "The directory that 'moldau security init' wrote")->required();
+    renew.add_option("--days", renewal->days, "How many days the certificates are valid (default 730)")
+        ->check(whole_number(1, 7000));
     renew.footer("Running nodes reload their node.pem within seconds.\n\nExamples:\n  moldau security renew secure");
     renew.callback([renewal, &plan] { plan.command = *renewal; });
 

@@ -11,8 +11,9 @@ CLI::Validator not_empty() {
 
 void define_tails(CLI::App& storage, Plan& plan) {
     using Action = StorageTails::Action;
-    CLI::App& tails =
-        *storage.add_subcommand("tails", "Committed records that replicas saved because their leader lacked them");
+    CLI::App& tails = *storage.add_subcommand(
+        "tails",
+        "Manage this node's saved tails: committed records that it cut from its logs because the leader lacked them");
     tails.require_subcommand(1);
     auto asked = std::make_shared<StorageTails>();
     const auto add = [&](Action action, const std::string& name, const std::string& help, std::string_view example) {
@@ -33,7 +34,7 @@ void define_tails(CLI::App& storage, Plan& plan) {
     add(Action::list, "list", "List the saved tails of this node", "");
     CLI::App* copy = add(Action::export_to, "export",
                          "Copy saved tails to segment files, which 'moldau log dump' reads", " --to rescued");
-    copy->add_option("ID", asked->ids, "The tails; without any, all");
+    copy->add_option("ID", asked->ids, "The ids of the tails (default: all)");
     copy->add_option("--to", asked->target, "The directory for the copies")
         ->required()
         ->check(not_empty())
@@ -68,7 +69,7 @@ void define_format(CLI::App& storage, Plan& plan) {
     command.add_flag("-N,--no-initial-controllers", asked->no_initial_controllers,
                      "This node joins a quorum that exists or is formatted elsewhere");
     command.add_option("-I,--initial-controllers", asked->initial_controllers,
-                       "The first voters, id@host:port:directory-id with commas between; the same for every node");
+                       "The first voters, id@host:port:directory-id, separated by commas; the same for every node");
     command
         .add_option("-r,--release-version", asked->release_version,
                     "The release of Apache Kafka whose metadata version to use, such as 4.4 or 4.3.1")
@@ -84,10 +85,11 @@ void define_format(CLI::App& storage, Plan& plan) {
         ->allow_extra_args(false);
     command
         .add_option("-S,--add-scram", asked->scram_users,
-                    "A first user, as 'SCRAM-SHA-512=[name=alice,password=secret]'; may be repeated. Instead of "
-                    "password, password.file or password.env keep it out of the command line")
+                    "A first user, as 'SCRAM-SHA-512=[name=alice,password=secret]'; may be repeated. To keep the "
+                    "password off the command line, use password.file or password.env instead of password")
         ->allow_extra_args(false);
-    command.add_flag("-g,--ignore-formatted", asked->ignore_formatted, "Directories already formatted are no error");
+    command.add_flag("-g,--ignore-formatted", asked->ignore_formatted,
+                     "Skip directories that are already formatted, instead of failing");
     command.footer(
         "All nodes of a cluster get the same --cluster-id and the same --initial-controllers. A directory id comes "
         "from\n"
@@ -106,10 +108,11 @@ void define_repair(CLI::App& storage, Plan& plan) {
         ->check(not_empty())
         ->type_name("FILE")
         ->option_text(" ");
-    command.add_option("--partition", asked->partitions, "Check only this partition, such as orders-0; may be repeated")
+    command
+        .add_option("--partition", asked->partitions, "Check only this partition, such as orders-0; may be repeated")
         ->allow_extra_args(false);
     command.add_flag("--ignore-replicas", asked->ignores_replicas,
-                     "Give up damaged records even if the partition has other replicas");
+                     "Discard damaged records even if the partition has other replicas");
     command.add_flag("--execute", asked->executes, "Make the repair; without it, only the plan is shown");
     command.footer(
         "It reads all records, and lists the offsets that would be lost. All other records keep their offsets.\n"
@@ -136,8 +139,11 @@ void define_storage(CLI::App& root, Plan& plan) {
 
     auto checked = std::make_shared<StorageCheck>();
     CLI::App& check = *storage.add_subcommand(
-        "check", "Say whether this version opens the log directories and partitions, and what to do where it does not");
-    check.add_option("CONFIG,-c,--config", checked->config, "The node's server.properties: by place, or with --config")
+        "check",
+        "Check whether this version can open the log directories and partitions, and show how to fix problems");
+    check
+        .add_option("CONFIG,-c,--config", checked->config,
+                    "The node's server.properties, as the first argument or with --config")
         ->required()
         ->check(not_empty())
         ->type_name("FILE")
@@ -149,15 +155,15 @@ void define_storage(CLI::App& root, Plan& plan) {
     define_tails(storage, plan);
     define_declaration(
         storage, plan, StorageDeclare::Statement::restored, "declare-restored",
-        "Mark the log directories as an old copy, before the node starts on them",
+        "Mark the log directories as restored from an old copy; run it before you start the node",
         "The node then catches up with the others before it votes or leads. Do not use it if all nodes are\n"
         "restored: no node would be left to catch up with.");
     define_declaration(
         storage, plan, StorageDeclare::Statement::skip_recovery, "skip-recovery",
         "Let a controller vote although it has lost data and not recovered",
         "A controller with an empty or restored volume waits for all other voters. Use this command only if one\n"
-        "of them will never return, or if most voters have lost their data. Then restart the node. Metadata that only\n"
-        "the missing or lost volumes had is lost.");
+        "of them will never return, or if most voters have lost their data. Then restart the node. Metadata that was\n"
+        "only on the missing or lost volumes is lost.");
 
     auto setup = std::make_shared<ContainerSetup>();
     CLI::App& configure = *storage.add_subcommand(
@@ -167,7 +173,7 @@ void define_storage(CLI::App& root, Plan& plan) {
         ->check(not_empty())
         ->type_name("FILE");
     configure.add_option("--base", setup->base, "A file with settings that the variables override")->type_name("FILE");
-    configure.add_option("--default-log-dir", setup->default_data, "The directory if no setting names one")
+    configure.add_option("--default-log-dir", setup->default_data, "The log directory to use if no setting names one")
         ->type_name("DIR");
     configure.add_flag_callback("--no-format", [setup] { setup->formats = false; }, "Only write the file");
     configure.footer(

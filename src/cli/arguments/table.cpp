@@ -13,7 +13,7 @@ void define_tables(CLI::App& root, Plan& plan) {
     CLI::App& list = *group.add_subcommand("list", "List the tables with their writers, states and lags");
     add_connect_options(list, plan);
     list.footer(
-        "A topic gets a table by its setting moldau.table.mode.\n\nExamples:\n"
+        "To give a topic a table, set its moldau.table.mode.\n\nExamples:\n"
         "  moldau topic alter orders --add moldau.table.mode=schema\n  moldau table list");
     list.callback([&plan] { plan.command = TableCommand(); });
 
@@ -24,24 +24,31 @@ void define_tables(CLI::App& root, Plan& plan) {
     describe.footer("Examples:\n  moldau table describe orders");
     describe.callback([topic, &plan] { plan.command = TableCommand{*topic}; });
 
-    CLI::App& flush = *group.add_subcommand("flush", "Let a topic's table commit its records now, and wait for that");
+    CLI::App& flush =
+        *group.add_subcommand("flush", "Commit a topic's pending records to its table now, and wait for the commit");
     flush.add_option("TOPIC", *topic, "The table's topic")->required()->option_text(" ");
     add_connect_options(flush, plan);
-    flush.footer("It needs AlterConfigs on the topic.\n\nExamples:\n  moldau table flush orders");
+    flush.footer("You need the AlterConfigs permission on the topic.\n\nExamples:\n  moldau table flush orders");
     flush.callback([topic, &plan] { plan.command = TableCommand{*topic, TableCommand::Action::flush}; });
 
-    CLI::App& resume = *group.add_subcommand("resume", "Let a restored topic continue the table of its original");
+    CLI::App& resume =
+        *group.add_subcommand("resume", "Let a restored topic continue writing the original topic's table");
     resume.add_option("TOPIC", *topic, "The restored topic")->required()->option_text(" ");
     const auto offsets = std::make_shared<std::string>();
-    resume.add_option("--offsets", *offsets, "For a copy of a table, which has none: each partition's next offset")
+    resume
+        .add_option(
+            "--offsets", *offsets,
+            "Each partition's next offset, such as 0:42,1:7; needed for a copied table, which has no stored offsets")
         ->option_text("0:42,1:7")
         ->check([](const std::string& text) {
             return metadata::parse_table_offsets(text) ? "" : "name each partition once, as in 0:42,1:7";
         });
     add_connect_options(resume, plan);
     resume.footer(
-        "It needs Alter on the cluster. It fails if the original still exists here, or if the topic lacks\n"
-        "records that the table has. A partition that --offsets omits begins at its oldest record.\n\n"
+        "You need the Alter permission on the cluster. The command fails if the original topic still exists in this\n"
+        "cluster, or if the restored topic lacks records that the table has. A partition that --offsets omits begins "
+        "at\n"
+        "its oldest record.\n\n"
         "Examples:\n  moldau table resume orders");
     resume.callback(
         [topic, offsets, &plan] { plan.command = TableCommand{*topic, TableCommand::Action::resume, *offsets}; });

@@ -137,9 +137,10 @@ bool take_date(std::string_view& text, Date& date, std::optional<Date>& other) {
 
 Result<std::int64_t> parse_date_ms(std::string_view text) {
     const auto wrong = [text] {
-        return fail(Errc::invalid, fmt::format("'{}' is not a time; such as 2026-12-18, 2026-12-18T10:20:30Z, "
-                                               "2026-12-18T10:20:30+01:00, or seconds or milliseconds since 1970",
-                                               text));
+        return fail(Errc::invalid,
+                    fmt::format("'{}' is not a time; use a form such as 2026-12-18, 2026-12-18T10:20:30Z, "
+                                "2026-12-18T10:20:30+01:00, or seconds or milliseconds since 1970",
+                                text));
     };
     std::string_view rest = text;
     Date date;
@@ -248,9 +249,10 @@ Result<std::int64_t> parse_age_ms(std::string_view text) {
     static constexpr std::array<std::int64_t, 1> day_factor{86'400'000};
     static constexpr std::array<std::int64_t, 3> time_factors{3'600'000, 60'000, 1000};
     const auto wrong = [text] {
-        return fail(Errc::invalid, fmt::format("'{}' is not a time span, such as 90m or 7d, or of ISO 8601 "
-                                               "(PnDTnHnMnS) P7D or PT1H30M",
-                                               text));
+        return fail(
+            Errc::invalid,
+            fmt::format("'{}' is not a time span, such as 90m or 7d, or in ISO 8601 (PnDTnHnMnS) P7D or PT1H30M",
+                        text));
     };
     if (const auto span = parse_duration(text))
         return std::chrono::duration_cast<std::chrono::milliseconds>(*span).count();

@@ -10,18 +10,19 @@ void define_create(CLI::App& topic, Plan& plan) {
     auto asked = std::make_shared<TopicCreate>();
     CLI::App& command = *topic.add_subcommand("create", "Create topics");
     add_topic(command, "NAME", asked->names, "Names of the topics")->required();
-    command.add_option("-p,--partitions", asked->partitions, "Partitions of each (default: the cluster's)")
+    command.add_option("-p,--partitions", asked->partitions, "Partitions of each topic (default: the cluster's)")
         ->check(whole_number(1));
     command
         .add_option("-r,--replication-factor", asked->replication_factor,
                     "Replicas of each partition (default: the cluster's)")
         ->check(whole_number(1, std::numeric_limits<std::int16_t>::max()));
-    add_parsed<std::vector<BrokerIds>>(command, "--replica-assignment", asked->assignment, parse_replica_assignment,
-                                      "The brokers of each partition, such as 1:2,2:3 for two with two replicas each")
+    add_parsed<std::vector<BrokerIds>>(
+        command, "--replica-assignment", asked->assignment, parse_replica_assignment,
+        "The brokers of each partition, such as 1:2,2:3 for two partitions with two replicas each")
         ->excludes("--partitions", "--replication-factor");
     add_repeated(command, "-c,--config", asked->configs, parse_settings,
                  "A topic configuration, key=value; may be repeated");
-    command.add_flag("--if-not-exists", asked->if_not_exists, "Topics that exist are no error");
+    command.add_flag("--if-not-exists", asked->if_not_exists, "Do not fail if a topic already exists");
     command.add_flag("--dry-run", asked->dry_run, "Check only, create nothing");
     add_connect_options(command, plan);
     command.footer(
@@ -31,7 +32,7 @@ void define_create(CLI::App& topic, Plan& plan) {
 }
 
 void add_exclude_internal(CLI::App& command, bool& target) {
-    command.add_flag("--exclude-internal", target, "Without topics that the cluster keeps for itself");
+    command.add_flag("--exclude-internal", target, "Leave out internal topics, such as __consumer_offsets");
 }
 
 void define_list(CLI::App& topic, Plan& plan) {
@@ -81,7 +82,8 @@ void define_alter(CLI::App& topic, Plan& plan) {
     add_changes(command, asked->add, asked->remove);
     command.add_flag("--dry-run", asked->dry_run, "Check only, change nothing");
     command.add_flag("--accept-loss", asked->accepts_loss,
-                     "Turn off a table although retention or compaction may then remove records that it lacks");
+                     "Turn off the topic's Iceberg table even if retention or compaction may then remove records that "
+                     "are not in the table yet");
     auto replication = std::make_shared<TopicReplication>();
     auto* factor = command
                        .add_option("-r,--replication-factor", replication->factor,
@@ -111,17 +113,17 @@ void define_delete(CLI::App& topic, Plan& plan) {
     auto asked = std::make_shared<TopicDelete>();
     CLI::App& command = *topic.add_subcommand("delete", "Delete topics with all their records");
     add_topics(command, "NAME,--topic", asked->names, parse_topics, "Names of the topics")->required();
-    command.add_flag("--if-exists", asked->if_exists, "Topics that do not exist are no error");
-    command.add_flag("--internal", asked->internal,
-                     "Topics that the cluster keeps for itself, too: with __consumer_offsets all groups forget where "
-                     "they are");
-    command.add_flag("--accept-loss", asked->accepts_loss, "Do not wait until a topic's table has all its records");
+    command.add_flag("--if-exists", asked->if_exists, "Do not fail if a topic does not exist");
+    command.add_flag(
+        "--internal", asked->internal,
+        "Also delete internal topics. Deleting __consumer_offsets loses the committed offsets of all groups");
+    command.add_flag("--accept-loss", asked->accepts_loss,
+                     "Do not wait until a topic's Iceberg table has all its records");
     command.add_flag("--dry-run", asked->dry_run, "List the topics, delete nothing");
     add_connect_options(command, plan);
     command.footer(
-        "Patterns are regular expressions. They leave out _schemas, and without --internal the topics that the "
-        "cluster\n"
-        "keeps for itself. No client can delete or trim a topic with the setting moldau.protected=true.\n"
+        "Patterns are regular expressions. They never match _schemas, and match internal topics only with --internal.\n"
+        "No client can delete or trim a topic with the setting moldau.protected=true.\n"
         "\nExamples, after 'moldau topic create orders logs-web logs-app':\n  moldau topic delete orders\n"
         "  moldau topic delete 'logs-.*' --dry-run\n  moldau topic delete 'logs-.*'");
     command.callback([asked, &plan] { plan.command = *asked; });

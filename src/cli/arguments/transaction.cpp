@@ -10,7 +10,7 @@ namespace {
 CLI::Option* add_transactional_ids(CLI::App& command, std::vector<std::string>& target) {
     return command
         .add_option("ID,--transactional-id,--transactionalId", target,
-                    "The transactional ids: by place, or with --transactional-id")
+                    "The transactional ids, as arguments or with --transactional-id")
         ->option_text(" ");
 }
 
@@ -28,9 +28,10 @@ CLI::Option* add_broker(CLI::App& command, std::optional<NodeId>& target, const 
 void define_txn_list(CLI::App& txn, Plan& plan) {
     auto asked = std::make_shared<TransactionList>();
     CLI::App& command = *txn.add_subcommand("list", "List transactional ids and the states of their transactions");
-    add_parsed<std::vector<std::string>>(command, "--state", asked->states, parse_transaction_states,
-                                         "Only those in these states, commas between, such as ongoing,prepareCommit");
-    command.add_option("--producer-id", asked->producer_ids, "Only that of this producer; may be repeated")
+    add_parsed<std::vector<std::string>>(
+        command, "--state", asked->states, parse_transaction_states,
+        "Only transactions in these states, separated by commas, such as ongoing,prepareCommit");
+    command.add_option("--producer-id", asked->producer_ids, "Only the transaction of this producer; may be repeated")
         ->check(whole_number(0, std::numeric_limits<std::int64_t>::max()))
         ->allow_extra_args(false);
     add_parsed<runtime::Duration>(command, "--duration,--duration-filter", asked->open_for, parse_milliseconds,
@@ -56,7 +57,7 @@ void define_txn_describe(CLI::App& txn, Plan& plan) {
     add_transactional_ids(command, asked->ids)->required();
     add_connect_options(command, plan);
     command.footer(
-        "PARTITIONS are those that the open transaction has written to, or that still lack the marker of its end.\n"
+        "PARTITIONS lists the partitions that the open transaction has written to, or that still lack its end marker.\n"
         "\nExamples, after 'moldau topic create orders' and 'seq 1000 | moldau produce orders --transactional pay':\n"
         "  moldau txn describe pay\n  moldau txn describe pay -o json");
     command.callback([asked, &plan] { plan.command = *asked; });
@@ -64,7 +65,7 @@ void define_txn_describe(CLI::App& txn, Plan& plan) {
 
 void define_txn_producers(CLI::App& txn, Plan& plan) {
     auto asked = std::make_shared<TransactionProducers>();
-    CLI::App& command = *txn.add_subcommand("describe-producers", "Show the producers that a partition remembers");
+    CLI::App& command = *txn.add_subcommand("describe-producers", "Show the producers whose state a partition keeps");
     add_topic(command, "TOPIC", asked->topic, "The topic")->required();
     add_partition(command, asked->partition, "The partition")->required();
     add_broker(command, asked->broker, "Ask this broker's replica (default: the leader)");
@@ -78,22 +79,22 @@ void define_txn_producers(CLI::App& txn, Plan& plan) {
 
 void define_txn_find_hanging(CLI::App& txn, Plan& plan) {
     auto asked = std::make_shared<TransactionFindHanging>();
-    CLI::App& command = *txn.add_subcommand("find-hanging", "Find open transactions that nobody will ever end");
+    CLI::App& command =
+        *txn.add_subcommand("find-hanging", "Find open transactions that no coordinator will ever commit or abort");
     add_topics(command, "TOPIC,--topic", asked->filters, parse_partition_filters, "The topics (default: all)");
     auto* partition =
         command.add_option("-p,--partition", asked->partitions, "Only this partition of each topic; may be repeated")
             ->check(whole_number(0))
             ->allow_extra_args(false);
-    add_broker(command, asked->broker, "Search this broker's replicas (default: the leaders of all)");
+    add_broker(command, asked->broker, "Search this broker's replicas (default: the leader of each partition)");
     add_parsed<runtime::Duration>(command, "--max-transaction-timeout", asked->max_transaction_timeout, parse_minutes,
                                   "The brokers' transaction.max.timeout.ms: younger transactions are left out "
                                   "(default 15m); a number alone is in minutes")
         ->type_name("N(ms|s|m|h|d)");
     add_connect_options(command, plan);
     command.footer(
-        "A transaction hangs if no coordinator knows that the partition takes part in it. Readers of committed "
-        "records\n"
-        "stop before it, and compaction, too. 'moldau txn abort' ends it.\n"
+        "A transaction hangs if no coordinator knows that the partition takes part in it. Such a transaction blocks\n"
+        "read_committed consumers and compaction. End it with 'moldau txn abort'.\n"
         "\nExamples:\n  moldau txn find-hanging\n  moldau txn find-hanging --broker 1 --max-transaction-timeout 30m\n"
         "  moldau txn find-hanging orders:0,2 -o json");
     command.callback([asked, partition, &plan] {
@@ -111,11 +112,12 @@ struct ProducerFlags {
     CLI::Option* coordinator_epoch;
 
     void add_to(CLI::App& command) {
-        auto* group = command.add_option_group("Brokers before Apache Kafka 3.0",
-                                               "They need all of these instead of --start-offset; the log names them");
+        auto* group = command.add_option_group(
+            "Brokers before Apache Kafka 3.0",
+            "These brokers need all three options instead of --start-offset; the partition's log has the values");
         id = group->add_option("--producer-id", owner.producer_id, "Id of the producer")
                  ->check(whole_number(0, std::numeric_limits<std::int64_t>::max()));
-        epoch = group->add_option("--producer-epoch", owner.producer_epoch, "Its epoch")
+        epoch = group->add_option("--producer-epoch", owner.producer_epoch, "Epoch of the producer")
                     ->check(whole_number(0, std::numeric_limits<std::int16_t>::max()));
         coordinator_epoch = group
                                 ->add_option("--coordinator-epoch", owner.coordinator_epoch,
@@ -138,17 +140,21 @@ void define_txn_abort(CLI::App& txn, Plan& plan) {
                           "--start-offset", [asked](std::int64_t offset) { asked->transaction = offset; },
                           "Offset of the transaction's first record, as 'moldau txn find-hanging' shows it")
                       ->check(whole_number(0, std::numeric_limits<std::int64_t>::max()));
-    command.add_flag("--force", asked->force,
-                     "Also if the transaction does not hang: its producer may be told that it has committed");
+    command.add_flag(
+        "--force", asked->force,
+        "Abort even if the transaction is not hanging. Its producer may then believe that the commit succeeded");
     flags->add_to(command);
     add_connect_options(command, plan);
     command.footer(
-        "The partition's leader writes the marker at once. A transaction that its coordinator will end is refused:\n"
-        "'moldau txn force-terminate' aborts such a one.\n"
+        "The partition's leader writes the abort marker at once. The command rejects a transaction that is not "
+        "hanging;\n"
+        "use 'moldau txn force-terminate' to abort that.\n"
         "\nExamples:\n  moldau txn abort orders --partition 0 --start-offset 1200");
     command.callback([asked, flags, start, &plan] {
         if (start->empty() == flags->id->empty())
-            throw CLI::ValidationError("--start-offset", "it is required, or --producer-id with its epochs instead");
+            throw CLI::ValidationError(
+                "--start-offset",
+                "give either this option, or --producer-id with --producer-epoch and --coordinator-epoch");
         if (start->empty()) asked->transaction = flags->owner;
         plan.command = *asked;
     });

@@ -27,7 +27,7 @@ Result<std::int64_t> parse_with_units(std::string_view text, std::span<const Uni
         return fail(Errc::invalid, fmt::format("'{}' is not {}", text, what));
     std::int64_t product = 0;
     if (error != std::errc() || number < 0 || __builtin_mul_overflow(number, unit->factor, &product))
-        return fail(Errc::invalid, fmt::format("'{}' is not from 0{} to {}{}", text, unit->name,
+        return fail(Errc::invalid, fmt::format("'{}' is not in the range from 0{} to {}{}", text, unit->name,
                                                std::numeric_limits<std::int64_t>::max() / unit->factor, unit->name));
     return product;
 }
@@ -55,8 +55,7 @@ Result<runtime::Endpoint> parse_endpoint(std::string_view text) {
     if (port.empty()) return endpoint;
     if (port.find_first_not_of("0123456789") != std::string_view::npos) return wrong();
     endpoint.port = parse_number<std::uint16_t>(port).value_or(0);
-    if (endpoint.port == 0)
-        return fail(Errc::invalid, fmt::format("'{}': the port of host:port is from 1 to 65535", text));
+    if (endpoint.port == 0) return fail(Errc::invalid, fmt::format("'{}': the port must be from 1 to 65535", text));
     return endpoint;
 }
 
@@ -84,7 +83,7 @@ Result<std::pair<std::string, std::int16_t>> parse_feature_level(std::string_vie
     MOLDAU_TRY(pair, parse_key_value(text));
     const auto level = parse_number<std::int16_t>(pair.second);
     if (!level || *level < 0)
-        return fail(Errc::invalid, fmt::format("'{}' is not feature=level, the level from 0 to {}", text, INT16_MAX));
+        return fail(Errc::invalid, fmt::format("'{}' is not feature=level with a level from 0 to {}", text, INT16_MAX));
     return std::pair(std::move(pair.first), *level);
 }
 
@@ -100,7 +99,7 @@ Result<runtime::Duration> parse_duration(std::string_view text) {
 Result<runtime::Duration> parse_timeout(std::string_view text) {
     MOLDAU_TRY(timeout, parse_duration(text));
     if (timeout == runtime::Duration(0))
-        return fail(Errc::invalid, fmt::format("'{}' leaves no time to try; 30s is a time span", text));
+        return fail(Errc::invalid, fmt::format("'{}' is too short; give a time span such as 30s", text));
     return timeout;
 }
 
@@ -141,13 +140,15 @@ std::optional<KnownOffset> parse_known_offset(std::string_view text) {
 
 Result<std::size_t> parse_rate(std::string_view text) {
     MOLDAU_TRY(rate, parse_size(text.ends_with("/s") ? text.substr(0, text.size() - 2) : text));
-    if (rate < 1024) return fail(Errc::invalid, fmt::format("'{}' bytes a second are too few; write 50MiB", text));
+    if (rate < 1024)
+        return fail(Errc::invalid,
+                    fmt::format("'{}' is below the minimum of 1KiB per second; give a rate such as 50MiB", text));
     return rate;
 }
 
 Result<std::size_t> parse_size(std::string_view text) {
-    static constexpr Unit units[] = {{"", 1},        {"B", 1},         {"KiB", 1 << 10},
-                                     {"k", 1 << 10}, {"MiB", 1 << 20}, {"m", 1 << 20}, {"GiB", 1 << 30}};
+    static constexpr Unit units[] = {{"", 1},          {"B", 1},       {"KiB", 1 << 10}, {"k", 1 << 10},
+                                     {"MiB", 1 << 20}, {"m", 1 << 20}, {"GiB", 1 << 30}};
     MOLDAU_TRY(bytes, parse_with_units(text, units, "a size, such as 16384, 64KiB or 1MiB"));
     return static_cast<std::size_t>(bytes);
 }
@@ -158,7 +159,8 @@ Result<BrokerIds> parse_broker_ids(std::string_view text, char separator) {
         end = text.find(separator, begin);
         const auto id = parse_number<std::int32_t>(trimmed(text.substr(begin, end - begin)));
         if (!id || *id < 0)
-            return fail(Errc::invalid, fmt::format("'{0}' is not a list of broker ids, such as 1{1}2{1}3", text, separator));
+            return fail(Errc::invalid,
+                        fmt::format("'{0}' is not a list of broker ids, such as 1{1}2{1}3", text, separator));
         if (std::ranges::count(ids, NodeId(*id)) > 0)
             return fail(Errc::invalid, fmt::format("'{}' names broker {} twice", text, *id));
         ids.emplace_back(*id);

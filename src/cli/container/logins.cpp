@@ -90,7 +90,8 @@ class BitnamiListeners {
         has_jaas_file_ = find_jaas_file(input);
         if (has_jaas_file_)
             settings_.warnings.emplace_back(
-                "the JAAS file names the users of PLAIN and the logins of nodes; the variables add only SCRAM users");
+                "the JAAS file defines the PLAIN users and the nodes' logins; the environment variables add only SCRAM "
+                "users");
         const std::string between_brokers = inter_broker_listener(listeners);
         for (const std::string& name : with_sasl)
             MOLDAU_CHECK(listeners.is_controller(name) ? add_controller_listener(name)
@@ -205,8 +206,8 @@ Result<BitnamiUsers> take_bitnami_users(ContainerInput& input) {
     const std::vector<std::string> passwords = split_bitnami_list(password_list);
     if (names.size() != passwords.size())
         return fail(Errc::invalid,
-                    fmt::format("KAFKA_CLIENT_USERS has {} entries, but KAFKA_CLIENT_PASSWORDS has {}; commas, "
-                                "semicolons and blanks separate them, and this image has no default password",
+                    fmt::format("KAFKA_CLIENT_USERS and KAFKA_CLIENT_PASSWORDS differ in length ({} and {}); commas, "
+                                "semicolons and spaces separate the entries, and this image has no default password",
                                 names.size(), passwords.size()));
     for (std::size_t i = 0; i < names.size(); ++i) MOLDAU_CHECK(add_unique(users.clients, {names[i], passwords[i]}));
     return users;

@@ -68,11 +68,12 @@ Outcome<std::vector<std::string>> scram_arguments(const ContainerSettings& setti
 Outcome<> check_was_not_alone(const std::vector<LogDirectory>& directories) {
     for (const LogDirectory& each : directories)
         if (each.meta && each.meta->contains("cluster.id") && each.meta->at("cluster.id") != shared_cluster_id)
-            return failed(FailureKind::invalid,
-                          fmt::format("{} belongs to another cluster than new volumes would, probably from a start as "
-                                      "a single node. Give this broker an empty volume, and keep the old one if it has "
-                                      "records. If all brokers have the id {}, set CLUSTER_ID to it",
-                                      each.path, each.meta->at("cluster.id")));
+            return failed(
+                FailureKind::invalid,
+                fmt::format("{} has a different cluster id than the one that new volumes get, probably because this "
+                            "broker once ran as a single node. Give this broker an empty volume, and keep the old one "
+                            "if it has records. If all brokers have the cluster id {}, set CLUSTER_ID to it",
+                            each.path, each.meta->at("cluster.id")));
     return {};
 }
 

@@ -84,7 +84,7 @@ class RowParser {
         }
         if (rest_.empty() || take_line_end()) return {};
         return fail(Errc::invalid,
-                    fmt::format("line {}: there is text behind the quotes of '{}'", row.line, row.cells.back()));
+                    fmt::format("line {}: there is text after the closing quote of '{}'", row.line, row.cells.back()));
     }
 
     void take_plain(std::string& cell) {

@@ -121,7 +121,8 @@ Result<> check_roles(const ToolFlags& flags) {
     if (is_consumer && (!flags.has({"--topic"}) || !flags.has({"--group"})))
         return fail(Errc::invalid, "--consumer needs --topic and --group");
     if (is_consumer && !is_producer && flags.has({"--cluster", "--transactional-id"}))
-        return fail(Errc::invalid, "--consumer alone excludes --cluster and --transactional-id");
+        return fail(Errc::invalid,
+                    "--consumer without --producer cannot be combined with --cluster or --transactional-id");
     return {};
 }
 

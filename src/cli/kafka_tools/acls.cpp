@@ -93,7 +93,9 @@ Outcome<bool> read_consent(Terminal& terminal) {
     std::string line;
     for (Bytes byte(1); !line.ends_with('\n') && line.size() < max_answer_bytes; line += text_of(byte))
         if (terminal.read_input(byte).value_or(0) == 0) break;
-    if (line.empty()) return failed(FailureKind::other, "the input has no answer; --force removes without asking");
+    if (line.empty())
+        return failed(FailureKind::other,
+                      "standard input ended without a confirmation; add --force to remove without asking");
     return is_same_word(trimmed(line), "y");
 }
 
@@ -121,7 +123,7 @@ ToolTask remove_tool_acls(const Context& context, const AclPlace& place, const A
 
 ToolTask run_tool(const Context& context, const AclsTool& asked) {
     for (const std::string& word : asked.ignored)
-        context.note("moldau: warning: '{}' belongs to no flag and is ignored", word);
+        context.note("moldau: warning: '{}' is not a flag or a flag's value, and is ignored", word);
     CLI_CO_CHECK(co_await connect_to_active_controller(context.session));
     if (asked.action == AclsTool::Action::list) co_return co_await list_tool_acls(context, asked);
     for (const auto& [place, acls] : asked.places) {

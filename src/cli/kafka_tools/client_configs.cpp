@@ -114,7 +114,7 @@ Result<> take_client_changes(ToolFlags& flags, ClientConfigsAlter& asked) {
             security::parse_scram_mechanism(key) ? asked.passwords[key].reset() : asked.quotas[key].reset();
     }
     if (!asked.passwords.empty() && !(quotas.empty() && asked.quotas.empty()))
-        return fail(Errc::invalid, "one command changes either SCRAM passwords or quotas");
+        return fail(Errc::invalid, "change SCRAM passwords and quotas in separate commands");
     for (const auto& [key, value] : quotas) {
         asked.quotas[key] = parse_number<double>(trimmed(value));
         if (!asked.quotas[key])
@@ -134,7 +134,7 @@ Result<Plan> parse_client_alter(ToolFlags& flags, const std::vector<EntityPart>&
     MOLDAU_CHECK(take_client_changes(flags, asked));
     const auto& [type, name] = parts.front();
     if (!asked.passwords.empty() && (parts.size() > 1 || type->key != "user" || name->empty()))
-        return fail(Errc::invalid, "a SCRAM password belongs to one user with a name");
+        return fail(Errc::invalid, "a SCRAM password needs exactly one named user");
     asked.confirmation =
         name->empty() ? fmt::format("Completed updating default config for {}s in the cluster.\n", type->singular)
                       : fmt::format("Completed updating config for {} {}.\n", type->singular, *name);
@@ -179,7 +179,8 @@ Result<Plan> parse_client_configs(const Words& arguments) {
     ToolFlags flags(arguments, {"--describe", "--alter", "--all", "--entity-default", "--user-defaults",
                                 "--client-defaults", "--ip-defaults"});
     if (!flags.take_operands().empty())
-        return fail(Errc::invalid, "a word belongs to no flag; a value with blanks needs quotes");
+        return fail(Errc::invalid,
+                    "an argument is not a flag or a flag's value; put quotes around a value with spaces");
     MOLDAU_TRY(action, flags.take_action({"--describe", "--alter"}));
     MOLDAU_TRY(parts, take_entity_parts(flags));
     if (parts.empty()) return fail(Errc::invalid, "--entity-type is required");

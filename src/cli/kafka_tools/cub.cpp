@@ -16,7 +16,7 @@ namespace {
 Result<std::int32_t> parse_cub_number(std::string_view name, const std::string& text) {
     const auto number = parse_number<std::int32_t>(text);
     if (!number || *number < 0)
-        return fail(Errc::invalid, fmt::format("{}: '{}' is not a number from 0 on", name, text));
+        return fail(Errc::invalid, fmt::format("{}: '{}' is not a number of at least 0", name, text));
     return *number;
 }
 

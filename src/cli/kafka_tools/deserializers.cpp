@@ -36,7 +36,7 @@ Result<std::string> real_text(ByteView bytes) {
 
 Result<std::string> boolean_text(ByteView bytes) {
     MOLDAU_TRY(value, integer_in<std::int8_t>(bytes));
-    if (value != 0 && value != 1) return fail(Errc::invalid, fmt::format("the byte {} is no boolean", value));
+    if (value != 0 && value != 1) return fail(Errc::invalid, fmt::format("the byte {} is not a boolean", value));
     return value == 1 ? "true" : "false";
 }
 
@@ -95,10 +95,11 @@ Result<Deserializer> plain_deserializer(std::string_view name, const std::string
     if (name.starts_with(common_package))
         if (const auto found = known.find(name.substr(common_package.size())); found != known.end())
             return Deserializer(found->second);
-    return fail(Errc::invalid,
-                fmt::format("{}={} is not supported, because this program runs no Java classes. It knows those of "
-                            "{}, such as LongDeserializer. For a schema registry, use 'moldau consume --decode'",
-                            key, name, common_package.substr(0, common_package.size() - 1)));
+    return fail(
+        Errc::invalid,
+        fmt::format("{}={} is not supported, because this program runs no Java classes. It supports the deserializers "
+                    "of {}, such as LongDeserializer. For a schema registry, use 'moldau consume --decode'",
+                    key, name, common_package.substr(0, common_package.size() - 1)));
 }
 
 /// Reads the setting for the inner class, which names a serde under both of its keys.
@@ -121,7 +122,7 @@ Result<Deserializer> take_windowed(ToolProperties& properties, const std::string
     if (!is_session && size_ms.value_or(0) <= 0) return fail(Errc::invalid, key + ".window.size.ms is missing");
     return [inner, is_session, size = size_ms.value_or(0)](ByteView bytes) -> Result<std::string> {
         const std::size_t window_bytes = is_session ? 16 : 8;
-        if (bytes.size() < window_bytes) return fail(Errc::invalid, "the bytes are too few for a windowed key");
+        if (bytes.size() < window_bytes) return fail(Errc::invalid, "the key is too short for a windowed key");
         MOLDAU_TRY(text, inner(bytes.first(bytes.size() - window_bytes)));
         const auto start = load_big_endian<std::int64_t>(bytes.last(8).data());
         const std::int64_t end = is_session                 ? load_big_endian<std::int64_t>(bytes.last(16).data())

@@ -147,9 +147,10 @@ Result<std::shared_ptr<const ToolFormatter>> make_formatter(std::string_view nam
         properties = {};
         properties.set("print.value", "false");
     } else if (type != "DefaultMessageFormatter" && type != "LoggingMessageFormatter") {
-        return fail(Errc::invalid, fmt::format("the formatter {} is not supported, because this program runs no Java "
-                                               "classes. It knows those of Kafka 4, such as {}OffsetsMessageFormatter",
-                                               name, package));
+        return fail(Errc::invalid,
+                    fmt::format("the formatter {} is not supported, because this program runs no Java classes. It "
+                                "supports the formatters of Kafka 4, such as {}OffsetsMessageFormatter",
+                                name, package));
     }
     auto formatter = std::make_shared<DefaultFormatter>();
     MOLDAU_CHECK(formatter->configure(properties));

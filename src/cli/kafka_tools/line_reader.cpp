@@ -20,7 +20,7 @@ class KafkaLineReader final : public ToolLineReader {
 
     Result<> check() const {
         if (!headers_separator_.ok())
-            return fail(Errc::invalid, "headers.separator is no regular expression: " + headers_separator_.error());
+            return fail(Errc::invalid, "headers.separator is not a regular expression: " + headers_separator_.error());
         using Setting = std::pair<std::string_view, std::optional<std::string>>;
         const Setting delimiter{"headers.delimiter", headers_delimiter_};
         const Setting separator{"headers.separator", headers_separator_.pattern()};

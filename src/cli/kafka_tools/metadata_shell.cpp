@@ -13,7 +13,7 @@ Result<StoredMetadata> read_metadata_in_image(runtime::Disk& disk, const std::st
         if (is_formatted) return read_stored_metadata(disk, each);
         if (directory != "/var/lib/kafka/data") break;
     }
-    return fail(Errc::not_found, fmt::format("{} is no log directory", directory));
+    return fail(Errc::not_found, fmt::format("{} is not a log directory", directory));
 }
 
 }  // namespace

@@ -85,7 +85,7 @@ Outcome<Moves> moves_towards(const Session& session, const Assignment& wanted) {
     for (const auto& [name, replicas] : wanted) {
         for (const NodeId id : replicas)
             if (!session.cluster().brokers.contains(id))
-                return failed(FailureKind::not_found, fmt::format("broker {} is unknown or does not run", id));
+                return failed(FailureKind::not_found, fmt::format("broker {} is unknown or not running", id));
         if (const TopicInfo* topic = session.topic(name.topic);
             topic != nullptr && topic->error != protocol::ErrorCode::none)
             return std::unexpected(failure_of(topic->error, fmt::format("topic '{}'", name.topic)));
@@ -163,7 +163,7 @@ ToolTask run_tool(const Context& context, const ReassignGenerate& asked) {
             co_return failed(FailureKind::not_found, fmt::format("there is no topic '{}'", topic));
     for (const NodeId id : asked.brokers)
         if (!session.cluster().brokers.contains(id))
-            context.note("moldau: broker {} does not run and gets no new replica", id);
+            context.note("moldau: broker {} is not running, so it gets no new replica", id);
     const Result<Moves> moves = propose_moves(cluster.layout, asked);
     if (!moves) co_return std::unexpected(failure_of(moves.error()));
     Assignment current;
@@ -185,8 +185,9 @@ ToolTask run_tool(const Context& context, const ReassignExecute& asked) {
     CLI_CO_CHECK(require_broker(session));
     CLI_CO_TRY(running, co_await fetch_running_moves(session));
     if (!running.empty() && !asked.is_additional)
-        co_return failed(FailureKind::exists,
-                         "a reassignment is running; --additional starts this one too, or changes the throttle");
+        co_return failed(
+            FailureKind::exists,
+            "a reassignment is running; add --additional to start this one too, or to change the throttle");
     CLI_CO_CHECK(co_await session.refresh(topics_in(asked.wanted.replicas)));
     CLI_CO_TRY(moves, moves_towards(session, asked.wanted.replicas));
     Assignment current;
@@ -232,8 +233,8 @@ ToolTask run_tool(const Context& context, const ReassignCancel& asked) {
         CLI_CO_CHECK(co_await session.refresh(std::vector<std::string>()));
     } else if (!asked.preserves_throttles || !asked.wanted.directories.empty()) {
         co_return failed(FailureKind::invalid,
-                         "only brokers change throttles and log directories; use --bootstrap-server, or "
-                         "--preserve-throttles and a file without log_dirs");
+                         "only brokers, not controllers, can change throttles and log directories; use "
+                         "--bootstrap-server, or --preserve-throttles and a file without log_dirs");
     }
     CLI_CO_TRY(moves, co_await fetch_running_moves(session));
     std::erase_if(moves, [&asked](const auto& each) { return !asked.wanted.replicas.contains(each.first); });

@@ -23,7 +23,7 @@ Result<std::set<std::string>> parse_topics_to_move(std::string_view text) {
             return fail(Errc::invalid,
                         fmt::format(R"(entry {} must look like {{"topic":"orders"}})", topics.size() + 1));
         if (!topics.emplace(*topic).second)
-            return fail(Errc::invalid, fmt::format("topic '{}' is there twice", *topic));
+            return fail(Errc::invalid, fmt::format("topic '{}' is listed twice", *topic));
     }
     return topics;
 }
@@ -50,7 +50,7 @@ Result<> check_targets(const Reassignment& wanted) {
     if (wanted.replicas.empty()) return fail(Errc::invalid, "the file names no partition");
     for (const auto& [name, replicas] : wanted.replicas)
         if (replicas.empty() || std::set(replicas.begin(), replicas.end()).size() < replicas.size())
-            return fail(Errc::invalid, fmt::format("{} needs replicas, each on another broker", to_text(name)));
+            return fail(Errc::invalid, fmt::format("{} needs replicas, each on a different broker", to_text(name)));
     return {};
 }
 

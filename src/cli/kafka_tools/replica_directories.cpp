@@ -85,8 +85,8 @@ ToolTask start_tool_directory_moves(const Context& context, ReplicaDirectories t
         const BrokerReplica& first = targets.begin()->first;
         if (shard.now() >= deadline)
             co_return failed(FailureKind::timed_out,
-                             fmt::format("broker {} has no replica of {} yet, so its log directory was not set; "
-                                         "--timeout waits longer",
+                             fmt::format("broker {} has no replica of {} yet, so its log directory was not set; raise "
+                                         "--timeout to wait longer",
                                          first.broker, to_text(first.name)));
         co_await pause_before_retry(context.session);
     }

@@ -143,7 +143,8 @@ Result<> ToolFlags::check_all_taken(std::string_view advice) const {
         return fail(Errc::invalid, fmt::format("{} is not supported; name a broker with --bootstrap-server",
                                                has({"--zookeeper"}) ? "--zookeeper" : "--authorizer-properties"));
     if (!flags_.empty()) return fail(Errc::invalid, fmt::format("{} is not supported{}", flags_.front().first, advice));
-    if (!operands_.empty()) return fail(Errc::invalid, fmt::format("'{}' belongs to no flag", operands_.front()));
+    if (!operands_.empty())
+        return fail(Errc::invalid, fmt::format("'{}' is not a flag or a flag's value", operands_.front()));
     return {};
 }
 

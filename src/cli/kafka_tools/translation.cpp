@@ -111,7 +111,7 @@ constexpr KafkaTool kafka_tools[] = {{"kafka-broker-api-versions", "cluster", tr
 Result<Translation> translate_kafka_tool(std::string_view tool, const Words& arguments) {
     const auto* found = std::ranges::find(kafka_tools, tool, &KafkaTool::name);
     if (found == std::end(kafka_tools))
-        return fail(Errc::invalid, "Moldau does not stand in for this tool; see 'moldau --help'");
+        return fail(Errc::invalid, "Moldau does not provide this Kafka tool; see 'moldau --help'");
     if (std::ranges::count(arguments, "--version") > 0) return Translation{{"--version"}};
     if (found->translate == nullptr) {
         Words words{std::string(found->command)};

@@ -28,9 +28,9 @@ void judge_features(const MigrationFacts& facts, MigrationFindings& findings) {
         if (feature.finalized <= most) continue;
         findings.obstacles.push_back(
             name == metadata::metadata_version_feature
-                ? fmt::format(
-                      "metadata.version is {}, and this release of Moldau knows levels up to {}. Use a newer one",
-                      feature.finalized, most)
+                ? fmt::format("metadata.version is {}, and this release of Moldau knows levels up to {}. Use a newer "
+                              "release of Moldau",
+                              feature.finalized, most)
                 : fmt::format(
                       "the feature {0} has level {1}, and Moldau knows levels up to {2}. Run: kafka-features.sh "
                       "--bootstrap-server {3} downgrade --feature {0}={2}",
@@ -104,10 +104,10 @@ void judge_replication(const MigrationFacts& facts, MigrationFindings& findings)
         if (std::ranges::any_of(topic.partitions, has_no_spare)) fragile.push_back(name);
     }
     if (!fragile.empty())
-        findings.notes.push_back(
-            fmt::format("these topics have no more replicas than min.insync.replicas, and pause while one of their "
-                        "brokers restarts: {}. 'moldau topic alter --replication-factor' adds replicas",
-                        some_of(fragile)));
+        findings.notes.push_back(fmt::format(
+            "these topics have no more replicas than min.insync.replicas, so they reject writes with acks=all while "
+            "one of their brokers restarts: {}. 'moldau topic alter --replication-factor' adds replicas",
+            some_of(fragile)));
 }
 
 }  // namespace

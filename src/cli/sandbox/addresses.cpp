@@ -32,8 +32,9 @@ std::string sandbox_text(const SandboxState& state) {
     text += '\n';
     if (state.is_secure)
         text += fmt::format(
-            "Console and registry take the user admin with the password in that file. Their certificates are signed "
-            "by {}.\nA user without rights: {}\n",
+            "Log in to the console and the registry as admin, with the password in that file. Their certificates are "
+            "signed by {}.\n"
+            "A user without rights: {}\n",
             state.security_file("ca.pem"), state.client_file_of(sandbox_guest));
     return text + fmt::format("Data, logs and configurations are in {}.\n", state.directory);
 }

@@ -47,7 +47,7 @@ class SandboxCaller {
             if (obstacle.empty()) return state;
             if (state) request = status_request;
             if (time_left() <= runtime::Duration::zero())
-                return failed(FailureKind::timed_out, obstacle + "; --timeout waits longer");
+                return failed(FailureKind::timed_out, obstacle + "; raise --timeout to wait longer");
             std::this_thread::sleep_for(std::chrono::milliseconds(2));
         }
     }
@@ -88,7 +88,7 @@ bool is_asked_for(const SandboxControl& asked, const SandboxNode& node) {
 Outcome<> check_started(const SandboxControl& asked, const SandboxState& state) {
     for (const SandboxNode& node : state.nodes)
         if (asked.verb == "start" && is_asked_for(asked, node) && node.state == SandboxNode::State::stopped)
-            return failed(FailureKind::other, fmt::format("node {} has ended again. Its log ends with:\n{}", node.id,
+            return failed(FailureKind::other, fmt::format("node {} has exited again. Its log ends with:\n{}", node.id,
                                                           trimmed(last_lines_of(state.file_of(node.id, ".log")))));
     return {};
 }
@@ -97,7 +97,8 @@ std::string outcome_of_control(const SandboxControl& asked, const SandboxState& 
     std::string text;
     for (const SandboxNode& node : state.nodes)
         if (is_asked_for(asked, node)) text += fmt::format("Node {} is {}.\n", node.id, name_of(node.state));
-    if (!state.has_quorum()) text += "Most controllers are down, so the cluster elects no leaders until they return.\n";
+    if (!state.has_quorum())
+        text += "A majority of controllers is down, so the cluster elects no leaders until they return.\n";
     return text;
 }
 

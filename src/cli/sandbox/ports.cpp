@@ -10,9 +10,9 @@ Result<std::uint16_t> reserve_node_port(SandboxPorts& ports, int node, int wante
     auto port = posix::reserve_port({sandbox_host, static_cast<std::uint16_t>(wanted)});
     if (port) return ports.reserved.emplace_back(std::move(*port)).number;
     if (wanted == 0 || port.error().code != Errc::exists) return std::unexpected(std::move(port).error());
-    return fail(Errc::exists, fmt::format("node {} needs port {}, which is taken; stop the broker or cluster that "
-                                          "runs already",
-                                          node, wanted));
+    return fail(Errc::exists,
+                fmt::format("node {} needs port {}, which is taken; stop the broker or cluster that is already running",
+                            node, wanted));
 }
 
 /// Returns 0 if the port is taken. Many programs use the fixed ones, and the cluster works without the service.

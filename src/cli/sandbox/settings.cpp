@@ -109,7 +109,8 @@ Result<> check_sandbox_overrides(const SandboxRun& asked) {
         if (asked.overrides.contains(key)) return fail(Errc::invalid, fmt::format("--override {}: {}", key, reason));
     for (const char* key : {"offsets.topic.replication.factor", "transaction.state.log.replication.factor"})
         if (parse_number<int>(property_of(asked.overrides, key)).value_or(0) > asked.nodes)
-            return fail(Errc::invalid, fmt::format("--override {}: that needs more nodes; --nodes adds them", key));
+            return fail(Errc::invalid,
+                        fmt::format("--override {}: this value needs more nodes; add them with --nodes", key));
     if (asked.nodes > 1 && asked.overrides.contains("advertised.listeners"))
         return fail(Errc::invalid, "--override advertised.listeners: all nodes would have one address; use one node");
     return {};

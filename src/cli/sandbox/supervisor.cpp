@@ -227,7 +227,7 @@ Result<int> supervise(Environment& environment, const SandboxRun& asked, OutputF
 Result<int> supervise_in_temporary_directory(Environment& environment, const SandboxRun& asked, OutputFormat output) {
     MOLDAU_TRY(children, ChildProcesses::create());
     auto temporary = posix::LockedDirectory::create_temporary(sandbox_directory_prefix);
-    if (!temporary) return fail(Errc::io, temporary.error().message + "; TMPDIR names another place");
+    if (!temporary) return fail(Errc::io, temporary.error().message + "; set TMPDIR to use another directory");
     Result<int> code = supervise(environment, asked, output, children, temporary->path());
     std::error_code ignored;  // The next sandbox tries again.
     std::filesystem::remove_all(temporary->path(), ignored);

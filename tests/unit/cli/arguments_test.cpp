@@ -125,7 +125,8 @@ TEST(Arguments, ReadsEveryFormOfTrim) {
     EXPECT_EQ(plan_of<TopicTrim>("topic trim --offset-json-file f").target.file, "f");
     EXPECT_FALSE(plan_of<TopicTrim>("topic trim a --all --dry-run").execute);
     expect_refusal("topic trim --all", "TOPIC is required");
-    expect_refusal("topic trim a --from-file f", "--from-file: the file names the partitions: no TOPIC goes with it");
+    expect_refusal("topic trim a --from-file f",
+                   "--from-file: it cannot be combined with TOPIC, because the file names the partitions");
     refusal_of("topic trim a");
     refusal_of("topic trim a --all --before 7");
     refusal_of("topic trim a --before -1");
@@ -138,7 +139,7 @@ TEST(Arguments, ReadsSeveralGroups) {
     EXPECT_EQ(plan_of<GroupDelete>("group delete --group a --group b").groups, groups);
     EXPECT_TRUE(plan_of<GroupDelete>("group delete --all-groups").all_groups);
     expect_refusal("group delete", "GROUP, or --all-groups, is required");
-    expect_refusal("group delete a --all-groups", "--all-groups: it stands instead of the names of groups");
+    expect_refusal("group delete a --all-groups", "--all-groups: it cannot be combined with group names");
 }
 
 TEST(Arguments, ReadsWhatAConfigurationBelongsTo) {
@@ -336,11 +337,11 @@ TEST(Arguments, ReadsConsume) {
     EXPECT_TRUE(full.exit_at_end && full.json && full.read_committed);
     EXPECT_EQ(plan_of<Consume>("consume t --group g --from-beginning").group, "g");
     expect_refusal("consume t --group g --partition 1",
-                   "--group: with it the group says who reads which partition, not --partition");
+                   "--group: it cannot be combined with --partition, because the group assigns the partitions");
     for (const std::string where : {"--offset 3", "--offset latest", "--since 0"})
         expect_refusal(fmt::format("consume t --group g {}", where),
-                       fmt::format("--group: with it the offsets that the group has committed say where to begin, not "
-                                   "{}; 'moldau group reset-offsets' moves them",
+                       fmt::format("--group: it cannot be combined with {}, because a group starts at its committed "
+                                   "offsets; change them with 'moldau group reset-offsets'",
                                    where.substr(0, where.find(' '))));
     const auto as_of_kafka = plan_of<Consume>("consume --topic t --max-messages 7 --isolation-level read_committed");
     EXPECT_EQ(as_of_kafka.max_count, 7);
@@ -370,7 +371,7 @@ TEST(Arguments, ReadsGroupCommands) {
     refusal_of("group describe a --members --state");
     refusal_of("group delete-offsets a");
     expect_refusal("group describe", "GROUP, or --all, is required");
-    expect_refusal("group describe a --all", "--all: it stands instead of the names of groups");
+    expect_refusal("group describe a --all", "--all: it cannot be combined with group names");
 }
 
 TEST(Arguments, ReadsEveryFormOfReset) {
@@ -403,9 +404,10 @@ TEST(Arguments, ReadsEveryFormOfReset) {
     refusal_of("group reset-offsets g --topic t --to-latest --execute --dry-run");
     expect_refusal("group reset-offsets g --to-latest", "--topic or --all-topics is required");
     expect_refusal("group reset-offsets g --to-latest --topic t --all-topics",
-                   "--all-topics: it stands instead of --topic");
-    expect_refusal("group reset-offsets g --from-file f --topic t",
-                   "--from-file: the file names the partitions: neither --topic nor --all-topics goes with it");
+                   "--all-topics: it cannot be combined with --topic");
+    expect_refusal(
+        "group reset-offsets g --from-file f --topic t",
+        "--from-file: it cannot be combined with --topic or --all-topics, because the file names the partitions");
     expect_refusal("group reset-offsets --to-latest --topic t", "GROUP, or --all-groups, is required");
     expect_refusal("group reset-offsets g --to-latest --topic t:",
                    "--topic: 't:' is not a topic, or a topic and its partitions such as orders:0,1,2");
@@ -557,8 +559,9 @@ TEST(Arguments, ReadsTransactionCommands) {
     const auto old = plan_of<TransactionAbort>(
         "txn abort --topic t --partition 0 --producer-id 9 --producer-epoch 2 --coordinator-epoch -1");
     EXPECT_EQ(std::get<TransactionOwner>(old.transaction).producer_id, 9);
-    expect_refusal("txn abort orders --partition 1",
-                   "--start-offset: it is required, or --producer-id with its epochs instead");
+    expect_refusal(
+        "txn abort orders --partition 1",
+        "--start-offset: give either this option, or --producer-id with --producer-epoch and --coordinator-epoch");
     const std::string incomplete = refusal_of("txn abort t --partition 0 --producer-id 9");
     EXPECT_TRUE(incomplete.contains("--producer-epoch") || incomplete.contains("--coordinator-epoch")) << incomplete;
     expect_refusal("txn find-hanging --partition 1", "--partition: it needs a topic: TOPIC or --topic");

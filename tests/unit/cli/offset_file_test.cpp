@@ -126,7 +126,7 @@ TEST(OffsetFile, NamesLineAndValueOfWhatIsWrong) {
         {"a;0;1.500", std::string("line 1: offset: '1.500' is not a whole number") + shortened},
         {"a,0,1.23457E+11", std::string("line 1: offset: '1.23457E+11' is not a whole number") + shortened},
         {"a,0,\"5", "line 1: a quote is not closed"},
-        {"a,0,\"5\"x", "line 1: there is text behind the quotes of '5'"},
+        {"a,0,\"5\"x", "line 1: there is text after the closing quote of '5'"},
     };
     for (const auto& [text, message] : wrong) {
         const auto parsed = parse_offset_file(text);

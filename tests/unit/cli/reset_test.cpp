@@ -87,14 +87,17 @@ TEST(Reset, TakesTheEndWhereNothingIsCommitted) {
                   input_of(std::nullopt));
     const auto shifted = plan_reset({Target::shift, 1}, {input_of(Offset(30)), input_of(std::nullopt)}, flag_advice);
     ASSERT_FALSE(shifted);
-    EXPECT_EQ(shifted.error().message, "partition 3 of topic 't': nothing is committed that --shift-by could shift");
+    EXPECT_EQ(shifted.error().message,
+              "partition 3 of topic 't': nothing is committed, so --shift-by has no offset to start from");
 }
 
 TEST(Reset, TakesTheEndWhereNoRecordIsAsLate) {
     ResetInput input = input_of(Offset(30));
     for (const Target kind : {Target::time, Target::ago}) {
         input.at_time = no_offset;
-        expect_resets({{"none", {kind, 7}, 50,
+        expect_resets({{"none",
+                        {kind, 7},
+                        50,
                         "partition 3 of topic 't': no record has that time or a later one; using the end offset 50"}},
                       input);
         input.at_time = Offset(12);

@@ -77,7 +77,8 @@ TEST(Times, ThatThereAreNotAreRefused) {
           "2023-02-01T10:00Zx", "2023-02-01 10:00 CET", "18-12-26", "2026-12/18", "1.79e12", "99999999999999999999"}) {
         const auto parsed = parse_time_ms(text);
         ASSERT_FALSE(parsed) << text;
-        EXPECT_TRUE(parsed.error().message.contains("is not a time; such as 2026-12-18, ")) << parsed.error().message;
+        EXPECT_TRUE(parsed.error().message.contains("is not a time; use a form such as 2026-12-18, "))
+            << parsed.error().message;
     }
 }
 
