@@ -89,7 +89,23 @@ class ClusterTest(Case):
         ):
             with self.subTest(cause):
                 self.assertIn(cause, self.tool(name, arguments, status=1))
-        self.assertIn("--producer", self.tool("acls", "--help"))
+
+    def test_help_lists_the_flags_of_the_tool(self):
+        for name, flag in (
+            ("acls", "--producer"),
+            ("broker-api-versions", "--bootstrap-server"),
+            ("cluster", "cluster-id"),
+            ("configs", "--entity-type"),
+            ("console-consumer", "--formatter"),
+            ("console-producer", "--reader-property"),
+            ("consumer-groups", "--reset-offsets"),
+            ("storage", "--cluster-id"),
+            ("topics", "--create"),
+        ):
+            with self.subTest(name):
+                text = self.run_line(f"kafka-{name}.sh --help")
+                self.assertTrue(text.startswith(f"Usage: kafka-{name}"), text)
+                self.assertIn(flag, text)
 
     def test_offsets_skip_missing_topics_and_sort_as_text(self):
         self.tool("topics", "--create --topic wide --partitions 11")

@@ -50,11 +50,11 @@ Finished tool_failure(std::string_view tool, const Error& error) {
         tool == "cub" ? ExitCode::usage : ExitCode::failed, {}, fmt::format("{}: {}\n", tool, visible(error.message))};
 }
 
-Finished tool_help(const ParsedTool& tool) {
-    const std::string_view connection = tool.name == "cub" || tool.name == "kafka-metadata-shell"
-                                            ? ""
-                                            : " --bootstrap-server HOST:PORT [--command-config FILE]";
-    return {ExitCode::ok, fmt::format("Usage: {}{}\n{}", tool.name, connection, tool.usage), {}};
+Finished tool_help(std::string_view tool, std::string_view usage) {
+    const bool omits_connection =
+        tool == "cub" || tool == "kafka-cluster" || tool == "kafka-metadata-shell" || tool == "kafka-storage";
+    const std::string_view connection = omits_connection ? "" : " --bootstrap-server HOST:PORT [--command-config FILE]";
+    return {ExitCode::ok, fmt::format("Usage: {}{}\n{}", tool, connection, usage), {}};
 }
 
 Result<Plan> make_tool_plan(Result<Plan> (*parse)(const Words&), const Words& arguments, const Variables& variables) {
@@ -89,8 +89,9 @@ std::variant<Plan, Finished> parse_tool_arguments(std::string_view tool, const W
     const auto* found = std::ranges::find(parsed_tools, tool, &ParsedTool::name);
     const bool is_parsed = found != std::end(parsed_tools);
     if (is_parsed && has("--version")) return parse_arguments({"--version"}, variables);
-    if (is_parsed && (has("--help") || has("-h"))) return tool_help(*found);
-    if (!is_parsed && !(tool == "kafka-configs" && names_client_entity(arguments) && !has("--help")))
+    const std::string_view usage = is_parsed ? found->usage : translated_tool_usage(tool);
+    if (!usage.empty() && (has("--help") || has("-h"))) return tool_help(tool, usage);
+    if (!is_parsed && !(tool == "kafka-configs" && names_client_entity(arguments)))
         return parse_translated(tool, arguments, variables);
     Result<Plan> plan = make_tool_plan(is_parsed ? found->parse : parse_client_configs, arguments, variables);
     if (!plan) return tool_failure(tool, plan.error());

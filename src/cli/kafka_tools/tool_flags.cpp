@@ -119,7 +119,7 @@ Result<Words> ToolFlags::finish(Words command) {
     for (const std::string& servers : take({"--bootstrap-server", "--broker-list", "--bootstrap-controller"}))
         add("--bootstrap", without_listener_names(servers));
     rename({"--command-config"}, "--command-config");
-    MOLDAU_CHECK(check_all_taken(fmt::format("; see 'moldau {} --help'", fmt::join(command, " "))));
+    MOLDAU_CHECK(check_all_taken());
     command.insert(command.end(), words_.begin(), words_.end());
     return command;
 }
@@ -137,12 +137,13 @@ Result<Plan> ToolFlags::finish_plan(Command command) {
     return plan;
 }
 
-Result<> ToolFlags::check_all_taken(std::string_view advice) const {
+Result<> ToolFlags::check_all_taken() const {
     if (!mistake_.empty()) return fail(Errc::invalid, mistake_);
     if (has({"--zookeeper", "--authorizer-properties"}))
         return fail(Errc::invalid, fmt::format("{} is not supported; name a broker with --bootstrap-server",
                                                has({"--zookeeper"}) ? "--zookeeper" : "--authorizer-properties"));
-    if (!flags_.empty()) return fail(Errc::invalid, fmt::format("{} is not supported{}", flags_.front().first, advice));
+    if (!flags_.empty())
+        return fail(Errc::invalid, fmt::format("{} is not supported; see --help", flags_.front().first));
     if (!operands_.empty())
         return fail(Errc::invalid, fmt::format("'{}' is not a flag or a flag's value", operands_.front()));
     return {};

@@ -53,8 +53,8 @@ class ToolFlags {
     Result<Words> finish(Words command);
     /// Returns the plan for a command that has no command line in `moldau`.
     Result<Plan> finish_plan(Command command);
-    /// Fails if a flag or an operand is left. `advice` follows the name of an unsupported flag.
-    Result<> check_all_taken(std::string_view advice = "; see --help") const;
+    /// Fails if a flag or an operand is left.
+    Result<> check_all_taken() const;
 
  private:
     std::vector<std::pair<std::string, std::optional<std::string>>> flags_;

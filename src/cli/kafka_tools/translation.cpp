@@ -93,20 +93,73 @@ Result<Translation> translate_cluster(ToolFlags flags) {
 
 struct KafkaTool {
     std::string_view name;
-    std::string_view command;  ///< of `moldau`, for --help
-    Result<Translation> (*translate)(ToolFlags);
+    Result<Translation> (*translate)(ToolFlags);  ///< null for kafka-storage, whose flags `moldau storage` has
+    std::string_view usage;
 };
 
-constexpr KafkaTool kafka_tools[] = {{"kafka-broker-api-versions", "cluster", translate_api_versions},
-                                     {"kafka-cluster", "cluster", translate_cluster},
-                                     {"kafka-configs", "config", translate_configs},
-                                     {"kafka-console-consumer", "consume", translate_consumer},
-                                     {"kafka-console-producer", "produce", translate_producer},
-                                     {"kafka-consumer-groups", "group", translate_groups},
-                                     {"kafka-storage", "storage", nullptr},
-                                     {"kafka-topics", "topic", translate_topics}};
+constexpr KafkaTool kafka_tools[] = {
+    {"kafka-broker-api-versions", translate_api_versions, "  Prints the APIs and versions that each broker serves.\n"},
+    {"kafka-cluster", translate_cluster,
+     "  cluster-id --bootstrap-server HOST:PORT [--config FILE]\n"
+     "  unregister --id BROKER --bootstrap-server HOST:PORT [--config FILE]\n"},
+    {"kafka-configs", translate_configs,
+     "  --describe ENTITY [--all]\n"
+     "  --alter ENTITY [--add-config KEY=VALUE,... | --add-config-file FILE] [--delete-config KEY,...]\n\n"
+     "ENTITY: --entity-type TYPE [--entity-name NAME | --entity-default]\n"
+     "  or --topic NAME, --broker ID, --broker-defaults, --broker-logger ID, --group NAME, --client-metrics NAME,\n"
+     "  --user NAME, --user-defaults, --client ID, --client-defaults, --ip ADDRESS, --ip-defaults\n"
+     "TYPE: topics, brokers, broker-loggers, groups, client-metrics, users, clients or ips\n"},
+    {"kafka-console-consumer", translate_consumer,
+     "  --topic NAME or --include PATTERN\n"
+     "  [--from-beginning] [--group NAME] [--partition N] [--offset earliest|latest|OFFSET]\n"
+     "  [--max-messages N] [--timeout-ms MILLISECONDS] [--isolation-level read_committed|read_uncommitted]\n"
+     "  [--formatter CLASS] [--formatter-config FILE] [--formatter-property KEY=VALUE]    such as print.key=true\n"
+     "  [--key-deserializer CLASS] [--value-deserializer CLASS] [--skip-message-on-error]\n"
+     "  [--command-property KEY=VALUE]\n\n"
+     "CLASS must be one of Kafka's own formatters or deserializers. With --group, only one topic can be read.\n"
+     "The older flags --whitelist, --property, --consumer-property and --consumer.config work too.\n"},
+    {"kafka-console-producer", translate_producer,
+     "  --topic NAME\n"
+     "  [--request-required-acks all|1|0] [--compression-codec none|gzip|snappy|lz4|zstd]\n"
+     "  [--batch-size BYTES] [--timeout MILLISECONDS]    --timeout sets linger.ms\n"
+     "  [--reader-config FILE] [--reader-property KEY=VALUE]    such as parse.key=true and key.separator=:\n"
+     "  [--command-property KEY=VALUE]\n\n"
+     "The older flags --broker-list, --property, --producer-property and --producer.config work too.\n"
+     "--sync and the flags for buffers and retries are accepted, but have no effect.\n"},
+    {"kafka-consumer-groups", translate_groups,
+     "  --list [--state [STATES]] [--type [TYPES]]\n"
+     "  --describe GROUPS [--offsets | --members | --state] [--verbose]\n"
+     "  --reset-offsets GROUPS TOPICS POSITION [--dry-run | --execute] [--export]\n"
+     "  --reset-offsets GROUPS --from-file FILE [--dry-run | --execute] [--export]\n"
+     "  --delete GROUPS\n"
+     "  --delete-offsets --group NAME --topic NAME[:0,1]\n\n"
+     "GROUPS: --group NAME or --all-groups\n"
+     "TOPICS: --topic NAME[:0,1] or --all-topics\n"
+     "POSITION: --to-earliest, --to-latest, --to-current, --to-offset OFFSET, --shift-by N,\n"
+     "  --to-datetime 2026-01-31T10:20:30.000 or --by-duration PT1H30M\n"},
+    {"kafka-storage", nullptr,
+     "  random-uuid\n"
+     "  info --config FILE\n"
+     "  format --config FILE --cluster-id ID [--ignore-formatted]\n"
+     "    [--standalone | --no-initial-controllers | --initial-controllers ID@HOST:PORT:DIRECTORY-ID,...]\n"
+     "    [--release-version VERSION] [--feature NAME=LEVEL] [--add-scram "
+     "'SCRAM-SHA-512=[name=NAME,password=TEXT]']\n"},
+    {"kafka-topics", translate_topics,
+     "  --create --topic NAME [--partitions N] [--replication-factor N] [--replica-assignment 1:2,2:3]\n"
+     "    [--config KEY=VALUE] [--if-not-exists]\n"
+     "  --list [--topic PATTERN] [--exclude-internal]\n"
+     "  --describe [--topic PATTERN] [--exclude-internal] [--if-exists] [--topics-with-overrides]\n"
+     "    [--under-replicated-partitions] [--unavailable-partitions] [--under-min-isr-partitions]\n"
+     "    [--at-min-isr-partitions]\n"
+     "  --alter --topic PATTERN --partitions N [--if-exists]\n"
+     "  --delete --topic PATTERN [--if-exists]\n"}};
 
 }  // namespace
+
+std::string_view translated_tool_usage(std::string_view tool) {
+    const auto* found = std::ranges::find(kafka_tools, tool, &KafkaTool::name);
+    return found == std::end(kafka_tools) ? std::string_view() : found->usage;
+}
 
 Result<Translation> translate_kafka_tool(std::string_view tool, const Words& arguments) {
     const auto* found = std::ranges::find(kafka_tools, tool, &KafkaTool::name);
@@ -114,11 +167,10 @@ Result<Translation> translate_kafka_tool(std::string_view tool, const Words& arg
         return fail(Errc::invalid, "Moldau does not provide this Kafka tool; see 'moldau --help'");
     if (std::ranges::count(arguments, "--version") > 0) return Translation{{"--version"}};
     if (found->translate == nullptr) {
-        Words words{std::string(found->command)};
+        Words words{std::string("storage")};
         words.insert(words.end(), arguments.begin(), arguments.end());
         return Translation{std::move(words)};
     }
-    if (std::ranges::count(arguments, "--help") > 0) return Translation{{std::string(found->command), "--help"}};
     return found->translate(ToolFlags(arguments));
 }
 

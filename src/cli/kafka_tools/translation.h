@@ -15,6 +15,9 @@ struct Translation {
     std::function<void(Plan&)> complete{};
 };
 
+/// Returns the lines of --help that list the tool's flags. Empty if translate_kafka_tool() does not know the tool.
+std::string_view translated_tool_usage(std::string_view tool);
+
 /// `tool`: such as "kafka-topics". Errc::invalid names the flag that is not supported.
 Result<Translation> translate_kafka_tool(std::string_view tool, const Words& arguments);
 
