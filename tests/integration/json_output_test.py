@@ -39,6 +39,7 @@ cluster health --wait 1m
 cluster features
 cluster features upgrade transaction.version=2
 cluster api-versions
+cluster tails
 balancer enable
 balancer pause
 balancer resume

@@ -150,6 +150,7 @@ void define_cluster(CLI::App& root, Plan& plan) {
     define_cluster_command<ClusterApiVersions>(cluster, plan, "api-versions", "Show the APIs that each broker serves",
                                                "Examples:\n  moldau cluster api-versions");
     define_cluster_moves(cluster, plan);
+    define_cluster_tails(cluster, plan);
     define_unregister(cluster, plan);
 }
 

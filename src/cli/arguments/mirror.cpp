@@ -100,6 +100,10 @@ struct MirrorVerbRow {
     const char* example;
 };
 
+constexpr MirrorVerbRow tails_verb{
+    MirrorVerb::tails, "tails", "List, produce again or discard saved tails (records that brokers cut from their logs)",
+    "--topics orders --to orders --discard --execute"};
+
 constexpr std::array<MirrorVerbRow, 15> mirror_verbs{{
     {MirrorVerb::create, "create", "Copy topics and group offsets of another cluster",
      "dr --source old1:9092 --topics '.*' --execute"},
@@ -122,9 +126,7 @@ constexpr std::array<MirrorVerbRow, 15> mirror_verbs{{
     {MirrorVerb::restore, "restore",
      "Save and remove records that the source lacks, then resume copying; one step of 'mirror rejoin'",
      "back --execute"},
-    {MirrorVerb::tails, "tails",
-     "List, produce again or discard saved tails (records that brokers cut from their logs)",
-     "--topics orders --to orders --discard --execute"},
+    tails_verb,
     {MirrorVerb::remove, "delete", "Delete a mirror whose topics are all promoted; the topics are kept",
      "dr --execute"},
 }};
@@ -176,12 +178,16 @@ void define_mirror_verb(CLI::App& group, Plan& plan, const MirrorVerbRow& row) {
     }
     if (!shows) command.add_flag("--execute", asked->executes, "Make the change; otherwise it is only shown");
     add_connect_options(command, plan);
-    command.footer(
-        fmt::format("Examples:\n  moldau mirror {}{}{}", row.name, *row.example == '\0' ? "" : " ", row.example));
+    command.footer(fmt::format("Examples:\n  moldau {} {}{}{}", group.get_name(), row.name,
+                               *row.example == '\0' ? "" : " ", row.example));
     command.callback([asked, &plan] { plan.command = *asked; });
 }
 
 }  // namespace
+
+void define_cluster_tails(CLI::App& cluster, Plan& plan) {
+    define_mirror_verb(cluster, plan, tails_verb);
+}
 
 void define_mirrors(CLI::App& root, Plan& plan) {
     CLI::App& group =

@@ -1,4 +1,4 @@
-// mirror tails.
+// cluster tails, which is also called mirror tails.
 
 #include <algorithm>
 #include <set>

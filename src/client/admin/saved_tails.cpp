@@ -26,7 +26,7 @@ std::optional<Problem> tail_problem(NodeId broker,
             .message = fmt::format(
                 "Broker {} has saved committed records that the leaders lacked. Consumers no longer get them.", broker),
             .remedy =
-                "'moldau mirror tails' lists them, and can produce and discard them. On that broker, 'moldau storage "
+                "'moldau cluster tails' lists them, and can produce and discard them. On that broker, 'moldau storage "
                 "tails list' shows the files.",
             .nodes = {broker},
             .partitions = {partitions.begin(), partitions.end()}};

@@ -507,6 +507,7 @@ TEST(Arguments, EveryCommandHelpsWithExamples) {
                                 "cluster quorum remove-controller",
                                 "cluster features",
                                 "cluster unregister",
+                                "cluster tails",
                                 "txn list",
                                 "txn describe",
                                 "txn describe-producers",
@@ -531,6 +532,17 @@ TEST(Arguments, EveryCommandHelpsWithExamples) {
         ASSERT_NE(help, nullptr) << command;
         EXPECT_EQ(help->code, ExitCode::ok) << command;
         EXPECT_NE(help->output.find("\nExamples"), std::string::npos) << command << help->output;
+    }
+}
+
+TEST(Arguments, TailsIsACommandOfClusterAndOfMirror) {
+    for (const std::string group : {"cluster", "mirror"}) {
+        const auto tails = plan_of<MirrorCommand>(group + " tails --to rescued --discard --execute");
+        EXPECT_TRUE(tails.verb == MirrorCommand::Verb::tails) << group;
+        EXPECT_EQ(tails.target, "rescued");
+        EXPECT_TRUE(tails.discards);
+        EXPECT_TRUE(tails.executes);
+        EXPECT_TRUE(help_of(group + " tails --help").contains("moldau " + group + " tails --topics"));
     }
 }
 
