@@ -76,9 +76,8 @@ void define_quorum(CLI::App& cluster, Plan& plan) {
 void define_features(CLI::App& cluster, Plan& plan) {
     CLI::App& features = define_cluster_command<ClusterFeatures>(
         cluster, plan, "features", "Show finalized and supported feature levels",
-        "SUPPORTED shows the levels that the brokers announce. A Moldau broker announces the same levels as Apache "
-        "Kafka,\n"
-        "so that both can run in one cluster. It refuses to finalize a level that it does not implement yet.\n\n"
+        "SUPPORTED shows the levels that the brokers announce. A Moldau broker announces the same levels as Apache\n"
+        "Kafka, so that both can run in one cluster. It refuses to finalize a level that it does not implement yet.\n\n"
         "Examples:\n"
         "  moldau cluster features");
     features.callback([&features, &plan] {

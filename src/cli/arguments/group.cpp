@@ -80,9 +80,8 @@ void define_group_describe(CLI::App& group, Plan& plan) {
     add_connect_options(command, plan);
     command.footer(fmt::format(
         "LAG is the number of records between the committed offset and the end of the partition, not counting deleted\n"
-        "records. A * marks a partition without a committed offset; its lag counts from the first record. TIME LAG is "
-        "the\n"
-        "age of the oldest unread record. If records have waited for 45s, the cause is shown above the table.\n\n"
+        "records. A * marks a partition without a committed offset; its lag counts from the first record. TIME LAG is\n"
+        "the age of the oldest unread record. If records have waited for 45s, the cause is shown above the table.\n\n"
         "{}  moldau group describe readers\n  moldau group describe readers --members --verbose\n"
         "  moldau group describe --all --state -o json",
         after_a_commit));

@@ -282,9 +282,8 @@ void define_consume(CLI::App& root, Plan& plan) {
     add_connect_options(command, plan, false);
     command.footer(
         "Without --exit-at-end or --max-count, the command runs until you interrupt it.\n"
-        "With --group, the offsets of printed records are committed every few seconds and at exit. A partition without "
-        "a\n"
-        "committed offset is read from its end, or with --from-beginning from its first record.\n"
+        "With --group, the offsets of printed records are committed every few seconds and at exit. A partition\n"
+        "without a committed offset is read from its end, or with --from-beginning from its first record.\n"
         "\nExamples, after 'moldau topic create orders' and 'seq 1000 | moldau produce orders':\n"
         "  moldau consume orders --from-beginning --exit-at-end\n"
         "  moldau consume orders --offset -10 --exit-at-end --format '%p@%o %k=%v\\n'\n"

@@ -142,9 +142,8 @@ void define_schema_set_highest_id(CLI::App& group, Plan& plan) {
         ->option_text(" ");
     finish_schema_command(
         command, plan, asked,
-        "Use this command after a schema was imported with an id that is too high. First delete that schema's "
-        "versions\n"
-        "permanently. Ids above ID are assigned again, so old records with such an id would be decoded wrongly.\n"
+        "Use this command after a schema was imported with an id that is too high. First delete that schema's\n"
+        "versions permanently. Ids above ID are assigned again, so old records with such an id would be misread.\n"
         "For a context, use --registry URL/contexts/.name.\n"
         "\nExamples:\n  moldau schema set-highest-id 10000");
 }

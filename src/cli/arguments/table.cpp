@@ -46,9 +46,8 @@ void define_tables(CLI::App& root, Plan& plan) {
     add_connect_options(resume, plan);
     resume.footer(
         "You need the Alter permission on the cluster. The command fails if the original topic still exists in this\n"
-        "cluster, or if the restored topic lacks records that the table has. A partition that --offsets omits begins "
-        "at\n"
-        "its oldest record.\n\n"
+        "cluster, or if the restored topic lacks records that the table has. A partition that --offsets omits begins\n"
+        "at its oldest record.\n\n"
         "Examples:\n  moldau table resume orders");
     resume.callback(
         [topic, offsets, &plan] { plan.command = TableCommand{*topic, TableCommand::Action::resume, *offsets}; });

@@ -146,9 +146,8 @@ void define_txn_abort(CLI::App& txn, Plan& plan) {
     flags->add_to(command);
     add_connect_options(command, plan);
     command.footer(
-        "The partition's leader writes the abort marker at once. The command rejects a transaction that is not "
-        "hanging;\n"
-        "use 'moldau txn force-terminate' to abort that.\n"
+        "The partition's leader writes the abort marker at once. The command rejects a transaction that is\n"
+        "not hanging; use 'moldau txn force-terminate' to abort that.\n"
         "\nExamples:\n  moldau txn abort orders --partition 0 --start-offset 1200");
     command.callback([asked, flags, start, &plan] {
         if (start->empty() == flags->id->empty())

@@ -55,7 +55,8 @@ Result<runtime::Endpoint> parse_endpoint(std::string_view text) {
     if (port.empty()) return endpoint;
     if (port.find_first_not_of("0123456789") != std::string_view::npos) return wrong();
     endpoint.port = parse_number<std::uint16_t>(port).value_or(0);
-    if (endpoint.port == 0) return fail(Errc::invalid, fmt::format("'{}': the port must be from 1 to 65535", text));
+    if (endpoint.port == 0)
+        return fail(Errc::invalid, fmt::format("'{}': the port in host:port must be from 1 to 65535", text));
     return endpoint;
 }
 
@@ -147,8 +148,8 @@ Result<std::size_t> parse_rate(std::string_view text) {
 }
 
 Result<std::size_t> parse_size(std::string_view text) {
-    static constexpr Unit units[] = {{"", 1},          {"B", 1},       {"KiB", 1 << 10}, {"k", 1 << 10},
-                                     {"MiB", 1 << 20}, {"m", 1 << 20}, {"GiB", 1 << 30}};
+    static constexpr Unit units[] = {{"", 1},        {"B", 1},         {"KiB", 1 << 10},
+                                     {"k", 1 << 10}, {"MiB", 1 << 20}, {"m", 1 << 20}, {"GiB", 1 << 30}};
     MOLDAU_TRY(bytes, parse_with_units(text, units, "a size, such as 16384, 64KiB or 1MiB"));
     return static_cast<std::size_t>(bytes);
 }

@@ -27,8 +27,8 @@ TEST(GroupValues, ReadStatesWhateverTheirCase) {
               (std::vector<std::string>{"Stable", "Empty", "PreparingRebalance"}));
     EXPECT_EQ(*parse_group_types("Classic,consumer"), (std::vector<std::string>{"classic", "consumer"}));
     EXPECT_EQ(parse_group_states("stable,idle").error().message,
-              "'idle' is no state of a group: PreparingRebalance, CompletingRebalance, Stable, Dead, Empty, Assigning, "
-              "Reconciling, NotReady");
+              "'idle' is not a state of a group; choose from PreparingRebalance, CompletingRebalance, Stable, Dead, "
+              "Empty, Assigning, Reconciling, NotReady");
     EXPECT_FALSE(parse_group_types(""));
 }
 

@@ -42,7 +42,7 @@ TEST(Values, NamesTheRangeOfWhatIsOutsideIt) {
     EXPECT_EQ(parse_duration("-1s").error().message, "'-1s' is not in the range from 0s to 9223372036s");
     EXPECT_EQ(parse_size("99999999999999999999").error().message,
               "'99999999999999999999' is not in the range from 0 to 9223372036854775807");
-    EXPECT_EQ(parse_endpoints("a:65536").error().message, "'a:65536': the port must be from 1 to 65535");
+    EXPECT_EQ(parse_endpoints("a:65536").error().message, "'a:65536': the port in host:port must be from 1 to 65535");
     EXPECT_TRUE(parse_start_offset("9223372036854775808").error().message.contains("up to 9223372036854775807"));
 }
 
