@@ -12,11 +12,11 @@ namespace {
 std::string_view advice(ErrorCode error) {
     switch (error) {
         case ErrorCode::unknown_topic_or_partition:
-            return "'moldau topic list' shows what there is";
+            return "'moldau topic list' lists the topics";
         case ErrorCode::group_id_not_found:
-            return "'moldau group list' shows what there is";
+            return "'moldau group list' lists the groups";
         case ErrorCode::transactional_id_not_found:
-            return "'moldau txn list' shows what there is";
+            return "'moldau txn list' lists the transactions";
         case ErrorCode::non_empty_group:
             return "stop its members first";
         case ErrorCode::group_subscribed_to_topic:

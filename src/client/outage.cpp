@@ -21,7 +21,7 @@ void Outage::succeeded() {
     shard_.timers().cancel(timer_);
     if (std::exchange(told_, false) && notify_) {
         const auto lasted = std::chrono::duration_cast<std::chrono::seconds>(shard_.now() - *since_);
-        notify_(fmt::format("going on after {} s", lasted.count()));
+        notify_(fmt::format("continuing after {} s", lasted.count()));
     }
     since_.reset();
     reason_.clear();

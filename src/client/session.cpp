@@ -50,7 +50,7 @@ TopicInfo topic_info(const protocol::MetadataResponse::MetadataResponseTopic& to
 }
 
 Failure closed_here() {
-    return {FailureKind::other, "it was ended here"};
+    return {FailureKind::other, "this client has closed the connection"};
 }
 
 /// Nobody knows what became of those before: not to be tried again as if nothing had happened.
@@ -218,7 +218,7 @@ Task<Result<std::shared_ptr<Connection>>> Session::reach(runtime::Endpoint endpo
     connecting_.insert(connecting);
     while (!connecting->connection && !closed_) co_await connecting->changed.wait();
     connecting_.erase(connecting);
-    if (!connecting->connection) co_return fail(Errc::closed, "it was ended here");
+    if (!connecting->connection) co_return fail(Errc::closed, "this client has closed the connection");
     co_return std::move(*connecting->connection);
 }
 

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <moldau/base/plural.h>
 #include <moldau/config/config_def.h>
 #include <moldau/config/hints.h>
 #include <moldau/declared/difference.h>
@@ -128,9 +129,10 @@ class BrokerComparison {
         }
         // The brokers find this only once the first of the two exists.
         if (const auto [other, is_new] = new_names_.emplace(metadata::collision_key(name), name); !is_new)
-            report_.problem(topic.place, fmt::format("topic {} collides with {}, because metrics do not tell '.' and "
-                                                     "'_' apart",
-                                                     name, other->second));
+            report_.problem(
+                topic.place,
+                fmt::format("topic {} collides with {}, because metric names do not distinguish '.' from '_'", name,
+                            other->second));
         report_.create("topic", name, fmt::to_string(fmt::join(details, ", ")));
         changes_.new_topics.push_back({name, topic});
     }
@@ -142,13 +144,13 @@ class BrokerComparison {
             changes_.grown_topics.push_back({name, declared});
         } else if (declared.partitions && declared.partitions != present.partitions) {
             report_.problem(declared.place,
-                            fmt::format("topic {} has {} partitions, and their number cannot fall to {}", name,
-                                        *present.partitions, *declared.partitions));
+                            fmt::format("topic {} has {}, and the number of partitions cannot be reduced to {}", name,
+                                        counted(*present.partitions, "partition"), *declared.partitions));
         }
         if (declared.replicas && present.replicas && declared.replicas != present.replicas)
             report_.problem(declared.place,
-                            fmt::format("topic {0} has replicas: {1}. A change copies or deletes data, so run 'moldau "
-                                        "topic alter {0} --replication-factor {2} --execute' first",
+                            fmt::format("topic {0} has the replication factor {1}. Changing it copies or deletes data, "
+                                        "so run 'moldau topic alter {0} --replication-factor {2} --execute' first",
                                         name, *present.replicas, *declared.replicas));
         compare_settings({.entity = {ConfigEntity::Kind::topic, name}, .place = declared.place}, declared.config,
                          present.config);

@@ -47,7 +47,7 @@ void read_group(const YamlValue& entry, ClusterState& state) {
 
 void read_user(const YamlValue& entry, const DocumentSources& sources, ClusterState& state) {
     if (entry["password"].is_named())
-        entry["password"].reject("a password does not belong into this file; use passwordFile or passwordEnv");
+        entry["password"].reject("a password does not belong in this file; use passwordFile or passwordEnv");
     entry.allow_keys({"name", "passwordFile", "passwordEnv", "mechanisms"});
     const YamlValue file = entry["passwordFile"];
     const YamlValue variable = entry["passwordEnv"];
@@ -75,7 +75,7 @@ void read_user(const YamlValue& entry, const DocumentSources& sources, ClusterSt
 std::string read_principal(const YamlValue& value) {
     const std::string name = value.name();
     const std::optional<std::string> principal = value.is_exact() ? name : principal_meant_by(name);
-    if (!principal) value.reject(fmt::format("'{}' is no principal; write it as User:alice", name));
+    if (!principal) value.reject(fmt::format("'{}' is not a principal; write it as User:alice", name));
     return principal.value_or(name);
 }
 
@@ -101,7 +101,8 @@ void read_acl(const YamlValue& entry, Declaration& declaration) {
     const YamlValue name = entry[resource_key(acl.resource)];
     // `moldau acl` reads the star as a prefix. A denial that silently matches nothing would let somebody in.
     if (acl.name.size() > 1 && acl.name.ends_with('*') && !entry["pattern"].is_named() && !name.is_exact())
-        entry.reject(fmt::format("'{}' is no prefix here; remove the star and add 'pattern: prefixed'", acl.name));
+        entry.reject(
+            fmt::format("'{}' is not read as a prefix here; remove the star and add 'pattern: prefixed'", acl.name));
     declare_acls(std::move(acl), name, entry["operations"], entry["host"], entry, declaration);
 }
 

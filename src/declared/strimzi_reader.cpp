@@ -6,6 +6,7 @@
 #include <fmt/ranges.h>
 
 #include <moldau/base/base64.h>
+#include <moldau/base/plural.h>
 
 #include "entries.h"
 #include "foreign_formats.h"
@@ -187,9 +188,9 @@ Result<> StrimziReader::finish() {
         return fail(Errc::invalid, fmt::format("no resource has the label strimzi.io/cluster: {}; the files have [{}]",
                                                chosen_cluster_, fmt::join(clusters_, ", ")));
     if (skipped_resources_ > 0)
-        declaration_.notes.push_back(
-            fmt::format("the labels name the clusters [{}]; {} resources of the others are neither applied nor pruned",
-                        fmt::join(clusters_, ", "), skipped_resources_));
+        declaration_.notes.push_back(fmt::format(
+            "the labels name the clusters [{}]; {} neither applied nor pruned", fmt::join(clusters_, ", "),
+            counted(skipped_resources_, "resource of another cluster is", "resources of other clusters are")));
     std::ranges::set_difference(foreign_users_, own_users_, std::back_inserter(declaration_.kept.users));
     for (const auto& [name, key] : password_keys_) {
         UserState& user = declaration_.state.users->at(name);

@@ -130,7 +130,7 @@ class TreeBuilder final : public YAML::EventHandler {
     static void finish_map(YamlNode& map) {
         std::set<std::string_view> names;
         for (const YamlPtr& key : map.keys) {
-            if (key->kind != YamlNode::Kind::text) reject(*key, "a key must be a text");
+            if (key->kind != YamlNode::Kind::text) reject(*key, "a key must be a string");
             if (!names.insert(key->text).second) reject(*key, fmt::format("the key '{}' appears twice", key->text));
         }
         if (!names.contains("<<")) return;
@@ -237,7 +237,7 @@ WrongLine explain(const YAML::Exception& error, std::string_view text, int last_
     if (error.msg == YAML::ErrorMsg::DOC_IN_SCALAR) return {last_line, "a quote in or after this line is not closed"};
     if (content.substr(0, content.find_first_not_of(" \t")).contains('\t'))
         return {line, "YAML is indented by spaces, not by tabs"};
-    if (content.starts_with("```")) return {line, "this fence of Markdown is not YAML; remove it"};
+    if (content.starts_with("```")) return {line, "this Markdown code fence is not YAML; remove it"};
     if (content.contains("\u00a0") || line_at(text, last_line).contains("\u00a0"))
         return {content.contains("\u00a0") ? line : last_line, "the line has a no-break space; type it again"};
     if (error.msg == YAML::ErrorMsg::ALIAS_NOT_FOUND || error.msg == YAML::ErrorMsg::UNKNOWN_ANCHOR)

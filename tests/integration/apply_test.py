@@ -123,7 +123,7 @@ class ApplyTest(unittest.TestCase):
             ("- {name: b, config: {retention.ms: 7days}}", "7days"),
             ("- {name: b, config: {retention.mss: 1}}", "did you mean retention.ms"),
             ("- {name: old, config: {cleanup.policy: shred}}", "shred"),
-            ("- {name: old, partitions: 1}", "cannot fall"),
+            ("- {name: old, partitions: 1}", "cannot be reduced"),
             ("config: {log.retention.mss: 1}", "did you mean"),
             ("config: {node.id: 7}", "node.id"),
             ("groups: [{name: g, config: {share.auto.offset.reset: never}}]", "never"),

@@ -17,7 +17,7 @@ from moldau_broker import binary, run
 import processes
 
 
-NOTES = r"moldau: (there (are no (such )?(topics|groups)|is no group '\w+' yet(; it is made)?)|--until ends a partition.*|the time is read as \S+|with more partitions.*|line 1 keeps its partition.*)\n"
+NOTES = r"moldau: (there (are no (such )?(topics|groups)|is no group '\w+' yet(; this command creates it)?)|--until stops reading a partition.*|the time is read as \S+|with more partitions.*|line 1 goes to the partition that it names.*)\n"
 
 
 def is_asking_for_a_connection(port):
@@ -80,7 +80,7 @@ class CommandLine(unittest.TestCase):
             refused = cli(under_test, "produce", "t", stdin="x" * 2_000_000)
             self.assertEqual(refused.returncode, 1)
             self.assertIn("--batch-size", refused.stderr)
-            self.assertIn("1 of 1 records were not acknowledged\n", refused.stderr)
+            self.assertIn("1 of 1 record was not acknowledged\n", refused.stderr)
 
     def test_altering_a_topic_changes_all_or_nothing(self):
         with broker() as under_test:
@@ -123,7 +123,7 @@ class CommandLine(unittest.TestCase):
             under_test.kill()
             self.assertIn("Connection refused; still trying", consumer.stderr.readline())
             under_test.start()
-            self.assertIn("going on after", consumer.stderr.readline())
+            self.assertIn("continuing after", consumer.stderr.readline())
             cli(under_test, "produce", "t", stdin="second\n")
             self.assertEqual(consumer.communicate()[0], "second\n")
             give_up.cancel()

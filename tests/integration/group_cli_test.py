@@ -157,7 +157,7 @@ class GroupCommandLine(unittest.TestCase):
             reset("--all-topics", "--shift-by", "-3", "--execute")
             self.assertEqual(read(6), {0: [17, 18, 19], 1: [17, 18, 19]})
             clamped = reset("--topic", "t:1", "--to-offset", "99", "--execute")
-            self.assertEqual(clamped.stderr, "moldau: partition 1 of topic 't': offset 99 is behind the end; taking 20\n")
+            self.assertEqual(clamped.stderr, "moldau: partition 1 of topic 't': offset 99 is beyond the end; using 20\n")
             reset("--topic", "t:0", "--by-duration", "PT1H", "--execute")
             self.assertEqual(read(20), {0: list(range(20)), 1: []})
             late = reset("--topic", "t", "--to-datetime", "2999-01-01T00:00:00.000", "--execute")
@@ -261,7 +261,7 @@ class GroupCommandLine(unittest.TestCase):
             under_test.kill()
             _, complaints = interrupted(ours)
             self.assertEqual(ours.returncode, 3, complaints)
-            self.assertIn("what was printed last is not committed, and may be read again: ", complaints)
+            self.assertIn("the last records that were printed are not committed, and may be read again: ", complaints)
 
 
 if __name__ == "__main__":

@@ -391,7 +391,7 @@ class SettingsTest(Drill):
         keys = ("retention.ms", "retention.bytes", "min.insync.replicas")
         self.assertEqual([self.setting(self.b, key) for key in keys], [(value, "topic") for value in ("-1", "-1", "1")])
         exported = self.b.attempt("export")
-        self.assertIn("belong to a mirror", exported.stderr)
+        self.assertIn(" to a mirror, such as", exported.stderr)
         self.assertEqual(self.b.attempt("apply", "-f", "-", "--prune", stdin=exported.stdout).returncode, 0)
 
     def test_topic_inherits_again_after_switch_and_back(self):
@@ -541,7 +541,7 @@ class TailsTest(Drill):
         self.assertEqual([tail[key] for key in ("first", "files", "records", "uncommitted")], [10, 2, 4, 2])
         self.assertEqual(self.b.read("rescued"), [])
         into_itself = ("mirror", "tails", "--to", "t", "--discard", "--execute")
-        self.assertIn("records of a drill", self.b.rejects(*into_itself))
+        self.assertIn("records of a failover drill", self.b.rejects(*into_itself))
         self.assertIn("read-only", self.b.rejects(*into_itself, "--since", "1h"))
         self.b.run("mirror", "tails", "--to", "rescued", "--discard", "--execute")
         self.assertEqual(self.b.read("rescued"), ["first-plain", "first-committed", "second-plain", "second-committed"])

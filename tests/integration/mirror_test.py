@@ -169,7 +169,7 @@ class CopyingTest(TwoNodes):
         config = self.node_b.directory / "checked.properties"
         config.write_text("".join(f"{key}={value}\n" for key, value in self.node_b.configuration().items()))
         checked = moldau_broker.run("storage", "check", "--config", str(config))
-        self.assertIn("1 topics are read-only", checked.stdout)
+        self.assertIn("1 topic is read-only", checked.stdout)
 
     def test_cluster_does_not_mirror_itself(self):
         self.start_with_copy()

@@ -182,7 +182,7 @@ class Signals(unittest.TestCase):
                     self.assertEqual(producer.wait(processes.DEADLINE_S), 1)
                     told = producer.stderr.read()
                     self.assertIn(b"Ctrl-C again ends at once", told)
-                    self.assertIn(b"the line that had not ended yet is not sent", told)
+                    self.assertIn(b"the last line was incomplete, and was not sent", told)
                     self.assertIn(b"nothing after line 1 was sent", told)
                     self.assertEqual(wire.batch_values(connection.fetch("t", 0, 0)), [(0, b"amount=100")])
                 producer.stdin.close()

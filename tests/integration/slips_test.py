@@ -113,7 +113,7 @@ class StumbleTest(NodeTest):
         self.assertEqual(self.setting("t", "retention.ms"), "129600000")
         self.assertEqual(self.setting("t", "retention.bytes"), "1610612736")
         for verb in ("ls", "describe"):
-            self.assertIn("1d 12h or 1.5GiB a partition", self.site.run("topic", verb, "t"))
+            self.assertIn("1d 12h or 1.5GiB per partition", self.site.run("topic", verb, "t"))
         self.assertIn("GiB", self.site.rejects("topic", "alter", "t", "-c", "retention.bytes=10GB"))
 
     def test_more_partitions_warn_that_keys_move(self):

@@ -52,7 +52,7 @@ class GroupPages:
         page.open("groups")
         page.see_row("invoices", "Stuck")
         page.click("invoices")
-        page.see("has stood at offset 7 of payments-1", "No commit")
+        page.see("has been stuck at offset 7 of payments-1", "No commit")
         page.inspect("group-cause")
         page.click("Show the record")
         page.wait(lambda: page.rows() and page.field("Offset").get_attribute("value") == "7", "the record")

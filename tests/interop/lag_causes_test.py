@@ -28,14 +28,14 @@ PROTOCOLS = ("classic", "consumer")
 STALL_MS = 45_000 if os.environ.get("DEFAULT_STALL") else 5000
 # By the cause: how the member behaves, and a part of the message.
 CAUSES = {
-    "stuck": ("stuck", "'{name}' at 127.0.0.1 has stood at offset 3 of {name}-0"),
+    "stuck": ("stuck", "'{name}' at 127.0.0.1 has been stuck at offset 3 of {name}-0"),
     "transaction": ("steady", "transaction of '{name}' has held the group at offset 1000"),
     "rebalances": ("crashing", "last '{name}' at 127.0.0.1"),
     "rebalances.rejoin": ("resubscribing", "subscription"),
-    "stuck.tiered": ("stuck", "has stood at offset 3 of {name}-0"),
+    "stuck.tiered": ("stuck", "has been stuck at offset 3 of {name}-0"),
     "no-member": ("leaving", "offset 1 of {name}-0"),
     "quota": ("throttled", "throttles the member '{name}'"),
-    "retention": ("stuck", "Retention deletes offset 3 of {name}-0"),
+    "retention": ("stuck", "Retention will delete offset 3 of {name}-0"),
     "no-commit": ("silent", "'{name}' at 127.0.0.1"),
 }
 HEALTHY = {"idle": "steady", "slow": "slow", "markers": "steady", "pipeline": "steady"}

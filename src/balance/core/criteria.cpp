@@ -93,14 +93,14 @@ class WantedMoves {
     Imbalance explain(const std::string& finding) const {
         const std::string name = to_text(partition_->name);
         if (obstacle_ == Obstacle::rest)
-            return {fmt::format("{}, but {} rests after an earlier move", finding, name), false};
+            return {fmt::format("{}, but {} was moved recently and may not move again yet", finding, name), false};
         if (obstacle_ == Obstacle::room)
             return {
                 fmt::format("{}, but a disk of broker {} has no room for {}: it may be filled to {} % "
                             "(moldau.balance.disk.percent={})",
                             finding, target_, name, limits_.target_percent, limits_.disk_percent)};
         if (obstacle_ == Obstacle::immovable)
-            return {fmt::format("{}, but {} has no leader, or a replica on a cordoned broker", finding, name)};
+            return {fmt::format("{}, but {} has no leader, or has a replica on a cordoned broker", finding, name)};
         return {fmt::format("{}, and no plan improves that; try 'moldau cluster balance'", finding)};
     }
 
@@ -164,9 +164,9 @@ std::optional<Imbalance> judge_leaders(const Layout& layout) {
                 if (std::ranges::binary_search(running, id) && std::ranges::count(reached, id) == 0)
                     reached.push_back(id);
         if (std::ranges::find_first_of(reached, lighter) != reached.end())
-            return Imbalance{census.to_text("leaders") +
-                             ", but the partitions that could even them out have no leader, or a replica on a "
-                             "cordoned broker"};
+            return Imbalance{
+                census.to_text("leaders") +
+                ", but the partitions that could even them out have no leader, or have a replica on a cordoned broker"};
     }
     return std::nullopt;
 }

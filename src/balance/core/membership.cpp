@@ -43,11 +43,12 @@ std::string Membership::unrest(const Settings& settings, runtime::TimePoint now)
         if (broker.is_away() && (!broker.has_replicas || given_up.contains(id))) continue;
         if (broker.is_away() && broker.is_drained) return fmt::format("broker {} is drained", id);
         if (broker.is_away())
-            return fmt::format("broker {} is away, but not for moldau.balance.lost.broker.ms yet", id);
+            return fmt::format("broker {} is away, but counts as lost only after moldau.balance.lost.broker.ms", id);
     }
     for (const auto& [id, broker] : brokers_)
         if (!broker.is_away() && now - broker.since < settings.settle_time)
-            return fmt::format("it has not seen broker {} run for moldau.balance.settle.ms yet", id);
+            return fmt::format("the balancer has not yet seen broker {} run for as long as moldau.balance.settle.ms",
+                               id);
     return "";
 }
 

@@ -185,9 +185,10 @@ Step Policy::watch_moves(const Partitions& partitions) {
         now_ - advanced_at_ > std::max({2 * settings_.settle_time, 2 * settings_.interval, least_stall});
     if (is_stuck) {
         plan_ = {};
-        step = {State::blocked, fmt::format("the move of {} copies nothing; the log of its new broker may name the "
-                                            "cause. 'moldau balancer pause' and 'moldau partition cancel --all' end it",
-                                            to_text(partitions.running.begin()->first))};
+        step = {State::blocked,
+                fmt::format("the move of {} copies nothing; the log of its new broker may name the cause. To end the "
+                            "move, run 'moldau balancer pause' and 'moldau partition cancel --all'",
+                            to_text(partitions.running.begin()->first))};
     }
     for (const auto& [name, move] : partitions.running) {
         const bool is_in_the_way = names_any(move.added(), lost_) || names_any(move.added(), full_) ||

@@ -44,14 +44,15 @@ CommandTask run_command(const Context& context, const ConfigAlter& asked) {
         co_await change_configs(context.session, asked.entity, asked.add, asked.remove, asked.dry_run);
     if (!changed) co_return context.report(changed.error());
     for (const UnknownKey& key : *doubtful)
-        context.note("moldau: brokers know no configuration '{}', and keep it all the same{}", key.name,
+        context.note("moldau: the brokers do not know the configuration '{}', but store it anyway{}", key.name,
                      suggested(key));
     for (const auto& [key, value] : asked.add)
         if (metadata::has_no_dynamic_effect(static_cast<metadata::ResourceType>(asked.entity.kind), key) &&
             !metadata::is_read_at_start(key))  // Moldau rejects these
             context.note("moldau: '{}' is accepted, but has no effect on Moldau's brokers", key);
     for (const auto& [key, value] : asked.add)
-        if (key == "errors.deadletterqueue.topic.name" && !value.empty()) co_await check_dead_letter_topic(context, value);
+        if (key == "errors.deadletterqueue.topic.name" && !value.empty())
+            co_await check_dead_letter_topic(context, value);
     if (context.json()) {
         Json json;
         json.begin_object().field("entity", name_of(asked.entity)).field("altered", !asked.dry_run).end_object();

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <moldau/base/json.h>
+#include <moldau/base/plural.h>
 #include <moldau/client/admin/topics.h>
 #include <moldau/client/consumer.h>
 #include <moldau/client/offsets.h>
@@ -54,8 +55,9 @@ class Measurement {
             if (!each.is_done())
                 co_return std::unexpected(failure_of(each.error, "the temporary topic", each.message, flag_advice));
             json_.field("partitions", each.partitions).field("replication_factor", each.replicas);
-            show(fmt::format("Topic {}: {} partitions, replication factor {}; acks={}, records of {} bytes", topic_,
-                             each.partitions, each.replicas, asked_.acks < 0 ? "all" : "1", asked_.record_bytes));
+            show(fmt::format("Topic {}: {}, replication factor {}; acks={}, records of {}", topic_,
+                             counted(each.partitions, "partition"), each.replicas, asked_.acks < 0 ? "all" : "1",
+                             counted(asked_.record_bytes, "byte")));
         }
         co_await wait_until_known(session_, {topic_});
         co_return Outcome<>();

@@ -26,9 +26,7 @@ Task<Outcome<std::vector<std::int32_t>>> find_partitions(Session& session, const
     const TopicInfo* topic = session.topic(asked.topic);
     if (topic == nullptr || topic->error == ErrorCode::unknown_topic_or_partition)
         co_return failed(FailureKind::not_found,
-                         fmt::format("topic '{}' does not exist; 'moldau topic list' shows what "
-                                     "there is",
-                                     asked.topic));
+                         fmt::format("topic '{}' does not exist; 'moldau topic list' lists the topics", asked.topic));
     if (topic->error != ErrorCode::none)
         co_return std::unexpected(failure_of(topic->error, fmt::format("topic '{}'", asked.topic)));
     for (const std::int32_t index : asked.partitions)
@@ -116,7 +114,7 @@ Task<Outcome<>> prepare_readings(const Context& context, const Consume& asked, s
     names.insert(names.begin(), asked.topic);
     CLI_CO_TRY(topics, co_await find_topics(context.session, std::move(names), InternalTopics::excluded));
     if (topics.size() > max_topics)
-        co_return failed(FailureKind::invalid, fmt::format("these are {} topics, and one command reads at most {}",
+        co_return failed(FailureKind::invalid, fmt::format("{} topics are selected, but one command reads at most {}",
                                                            topics.size(), max_topics));
     CLI_CO_TRY(each, with_times_resolved(context, asked));
     for (const std::string& topic : topics) {
@@ -166,8 +164,8 @@ CommandTask consume_alone(const Context& context, const Consume& asked, Printer&
         std::ranges::find_if(readings, [](const TopicReading& each) { return each.early_end.has_value(); });
     if (cut != readings.end() && !printer.is_full())
         context.note(
-            "moldau: --until ends a partition at its first record of that time or later. If timestamps do not rise, "
-            "older records may follow; --exit-at-end --where 'timestamp < {}' finds them all",
+            "moldau: --until stops reading a partition at its first record of that time or later. If timestamps are "
+            "out of order, older records may follow; --exit-at-end --where 'timestamp < {}' finds them all",
             cut->early_end->value());
     co_return ExitCode::ok;
 }

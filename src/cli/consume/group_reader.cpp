@@ -128,10 +128,9 @@ Task<Outcome<GroupReader::Range>> GroupReader::find_range(std::vector<std::int32
         if (found == committed.end()) {
             new_ones.push_back(index);
         } else if (found->second > log_ends[index]) {
-            notify_(
-                fmt::format("{}: offset {} is committed, and the log ends at {}: records are lost, or the topic is "
-                            "a new one",
-                            to_text(found->first), found->second, log_ends[index]));
+            notify_(fmt::format(
+                "{}: offset {} is committed, but the log ends at {}: records are lost, or the topic was recreated",
+                to_text(found->first), found->second, log_ends[index]));
             new_ones.push_back(index);
         } else {
             range.starts[index] = committed_[index] = found->second;
@@ -177,8 +176,8 @@ Task<Outcome<>> GroupReader::commit() {
     if (offsets.empty() || !asked_.commits) co_return Outcome<>();
     Outcome<> done = co_await membership_.commit(std::move(offsets));
     if (!done) {
-        done.error().message =
-            fmt::format("what was printed last is not committed, and may be read again: {}", done.error().message);
+        done.error().message = fmt::format(
+            "the last records that were printed are not committed, and may be read again: {}", done.error().message);
         co_return done;
     }
     for (const auto& [index, offset] : positions) committed_[index] = offset;

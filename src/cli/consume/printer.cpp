@@ -99,9 +99,8 @@ bool Printer::is_selected(const PrintedRecord& printed) const {
         return bytes ? std::optional(moldau::text_of(*bytes)) : std::nullopt;
     };
     const protocol::RecordView& record = *printed.record;
-    return asked_.filter->matches(
-        {text(printed.decoded_key, record.key), text(printed.decoded_value, record.value), record.headers(),
-         printed.timestamp_ms});
+    return asked_.filter->matches({text(printed.decoded_key, record.key), text(printed.decoded_value, record.value),
+                                   record.headers(), printed.timestamp_ms});
 }
 
 void Printer::explain_mismatch(const PrintedRecord& printed) {
@@ -117,7 +116,7 @@ void Printer::explain_mismatch(const PrintedRecord& printed) {
         world_.terminal.write_error(
             fmt::format("moldau: --where finds no fields in the {} at offset {} of partition {}, because it {}\n",
                         is_key ? "key" : "value", printed.offset, printed.partition,
-                        needs_decoder ? "has a schema id; add --decode" : "is no JSON object"));
+                        needs_decoder ? "has a schema id; add --decode" : "is not a JSON object"));
     }
 }
 

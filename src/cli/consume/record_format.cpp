@@ -30,10 +30,11 @@ Result<RecordFormat> RecordFormat::parse(std::string_view format, std::string nu
         }
         const auto* found = std::ranges::find(directives, directive, &std::pair<char, Field>::first);
         if (found == std::end(directives))
-            return fail(Errc::invalid,
-                        fmt::format("--format: there is no '%{}' in '{}'; there are %k %v %h %t %p %o %T "
-                                    "%K %V and %%",
-                                    directive == '\0' ? "" : std::string(1, directive), format));
+            return fail(
+                Errc::invalid,
+                fmt::format(
+                    "--format: there is no '%{}' in '{}'; the placeholders are %k %v %h %t %p %o %T %K %V and %%",
+                    directive == '\0' ? "" : std::string(1, directive), format));
         end_literal();
         result.pieces_.push_back({found->second, {}});
     }

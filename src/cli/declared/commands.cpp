@@ -1,5 +1,6 @@
 #include "declared/commands.h"
 
+#include <moldau/base/plural.h>
 #include <moldau/client/admin/acl_patterns.h>
 #include <moldau/client/admin/protection.h>
 #include <moldau/client/net_connector.h>
@@ -77,7 +78,8 @@ runtime::Task<std::vector<Failure>> find_refusals(const Context& context, const 
     // A user with only the right to describe may still see the difference.
     const auto is_denial = [](const Failure& failure) { return failure.code == FailureKind::denied; };
     if (!executes && std::erase_if(refusals, is_denial) > 0)
-        context.note("moldau: this user may not make all changes, so the brokers have not validated them");
+        context.note(
+            "moldau: this user is not allowed to make some of the changes, so the brokers have not validated them");
     for (Failure& refusal : refusals)
         if (refusal.code == FailureKind::other && !refusal.retriable) refusal.code = FailureKind::invalid;
     co_return refusals;
@@ -159,12 +161,14 @@ CommandTask run_command(const Context& context, const Export& /*asked*/) {
             notes.push_back(fmt::format("{} is not exported, because the brokers hide its value", name));
     const auto is_mirrored = [](const auto& each) { return !each.second.mirror.empty(); };
     if (const auto first = std::ranges::find_if(*state->topics, is_mirrored); first != state->topics->end())
-        notes.push_back(fmt::format(
-            "{} topics, such as {}, belong to a mirror, which decides their partitions and most "
-            "settings. In a cluster without them, 'apply' creates ordinary topics that a mirror cannot fill",
-            std::ranges::count_if(*state->topics, is_mirrored), first->first));
+        notes.push_back(
+            fmt::format("{}, such as {}. A mirror decides the partitions and most settings of its topics. In a cluster "
+                        "that lacks these topics, 'apply' creates them as ordinary topics, which a mirror cannot fill",
+                        counted(std::ranges::count_if(*state->topics, is_mirrored), "topic belongs to a mirror",
+                                "topics belong to a mirror"),
+                        first->first));
     if (const Outcome<Users> users = co_await fetch_users(context.session, std::nullopt); users && !users->empty())
-        notes.emplace_back("the users of SCRAM are not exported, because the brokers hide their passwords");
+        notes.emplace_back("SCRAM users are not exported, because the brokers hide their passwords");
 
     Outcome<declared::SchemaStates> schemas = failed(FailureKind::unreachable, "");
     if (has_registry(context)) {

@@ -58,9 +58,9 @@ class Redrive {
             }
         }
         if (is_missing && counts_.empty() && done.empty())
-            co_return failed(FailureKind::not_found, fmt::format("there is no share group '{}', and topic '{}' has no "
-                                                                 "letters of it",
-                                                                 asked_.group, topic));
+            co_return failed(FailureKind::not_found,
+                             fmt::format("there is no share group '{}', and topic '{}' has no dead letters from it",
+                                         asked_.group, topic));
         co_return Outcome<>();
     }
 
@@ -93,18 +93,18 @@ class Redrive {
 
     Task<Outcome<>> send_back(const TopicPartition& source, PartitionLetters& letters) {
         if (Outcome<> allowed = client::check_target_of_copies(source.topic); !allowed)
-            co_return failed(FailureKind::other,
-                             fmt::format("letters of the internal topic '{}' are not sent back; skip "
-                                         "them with 'moldau group reset-offsets {}'",
-                                         source.topic, progress_group_));
+            co_return failed(FailureKind::other, fmt::format("dead letters of the internal topic '{}' are not sent "
+                                                             "back; skip them with 'moldau group reset-offsets {}'",
+                                                             source.topic, progress_group_));
         const Outcome<std::int32_t> partitions = co_await count_partitions(source.topic);
         if (!partitions && partitions.error().code != FailureKind::not_found)
             co_return std::unexpected(partitions.error());
         if (source.partition < 0 || source.partition >= partitions.value_or(0))
-            co_return failed(FailureKind::not_found,
-                             fmt::format("{} does not exist. Create it, or skip its letters with 'moldau group "
-                                         "reset-offsets {}'",
-                                         to_text(source), progress_group_));
+            co_return failed(
+                FailureKind::not_found,
+                fmt::format(
+                    "{} does not exist. Create it, or skip its dead letters with 'moldau group reset-offsets {}'",
+                    to_text(source), progress_group_));
         RedriveCount& count = counts_[source];
         Producer& producer = producer_of(source.topic);
         std::int64_t added = 0;

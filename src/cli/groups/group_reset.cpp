@@ -1,4 +1,5 @@
 #include <moldau/base/json.h>
+#include <moldau/base/plural.h>
 #include <moldau/client/admin/group_progress.h>
 #include <moldau/client/admin/log_offsets.h>
 #include <moldau/client/admin/reset.h>
@@ -6,10 +7,10 @@
 #include <moldau/client/offsets.h>
 
 #include "../commands.h"
-#include "topics/moments.h"
 #include "groups/offset_file.h"
 #include "kafka_tools/kafka_text.h"
 #include "output/table.h"
+#include "topics/moments.h"
 
 namespace moldau::cli {
 
@@ -63,18 +64,17 @@ Task<Outcome<>> check_that_nobody_reads(const Context& context, GroupClient& gro
     const std::string& id = plan.group;
     const auto group = co_await groups.describe(id);
     if (!group && group.error().code == FailureKind::not_found) {
-        context.note("moldau: there is no group '{}' yet{}", id, asked.execute ? "; it is made" : "");
+        context.note("moldau: there is no group '{}' yet{}", id, asked.execute ? "; this command creates it" : "");
         co_return Outcome<>();
     }
     if (!group) co_return std::unexpected(group.error());
     plan.is_share_group = group->type == "share";
     if (asked.export_csv && !asked.execute) co_return Outcome<>();
     if (group->members.empty() && (group->state == "Empty" || group->state == "Dead")) co_return Outcome<>();
-    co_return failed(
-        FailureKind::other,
-        fmt::format("group '{}' is {} with {} member{}; offsets can only be reset while nobody reads: stop "
-                    "its members first ('moldau group describe {} --members' shows them)",
-                    id, group->state, group->members.size(), group->members.size() == 1 ? "" : "s", id));
+    co_return failed(FailureKind::other,
+                     fmt::format("group '{}' is {} with {}; offsets can only be reset while nobody reads: stop its "
+                                 "members first ('moldau group describe {} --members' shows them)",
+                                 id, group->state, counted(group->members.size(), "member"), id));
 }
 
 /// Those that exist of the ones that are asked for.
@@ -148,7 +148,7 @@ Task<Outcome<ExitCode>> reset_one(const Context& context, GroupClient& groups, c
     CLI_CO_TRY(steps, co_await find_steps(context, groups, asked, plan, time));
     if (steps.empty() && !asked.all_groups)
         co_return failed(FailureKind::not_found,
-                         fmt::format("group '{}' has no offsets; --topic names what it is to read", plan.group));
+                         fmt::format("group '{}' has no offsets; name the topics with --topic", plan.group));
     for (const ResetStep& step : steps)
         if (!step.notice.empty()) context.note("moldau: {}", step.notice);
     plan.steps = std::move(steps);
@@ -172,10 +172,10 @@ std::string table_of(const GroupPlan& plan, bool executed) {
     for (const ResetStep& step : plan.steps)
         table.add({step.partition.topic, std::to_string(step.partition.partition),
                    step.committed ? fmt::format("{}", *step.committed) : "-", fmt::format("{}", step.offset)});
-    const std::string count = fmt::format("{} offset{}", plan.steps.size(), plan.steps.size() == 1 ? "" : "s");
-    return table.text() + (executed
-                               ? fmt::format("\nReset {} of group {}.\n", count, plan.group)
-                               : fmt::format("\nWould reset {} of group {}; --execute does.\n", count, plan.group));
+    const std::string count = counted(plan.steps.size(), "offset");
+    return table.text() +
+           (executed ? fmt::format("\nReset {} of group {}.\n", count, plan.group)
+                     : fmt::format("\nWould reset {} of group {}; add --execute to do it.\n", count, plan.group));
 }
 
 /// One group that was named is an object, as a row without its name; several are an array, and rows with their names.

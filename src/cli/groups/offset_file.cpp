@@ -68,7 +68,7 @@ Result<> add_row(const Row& row, const Columns& columns, OffsetFile& file) {
     const std::string group = columns.group == no_column ? "" : row.cells[columns.group];
     const TopicPartition partition{topic, static_cast<std::int32_t>(index)};
     if (!file[group].emplace(partition, offset).second)
-        return fail(Errc::invalid, fmt::format("line {}: {} is there twice", row.line, to_text(partition)));
+        return fail(Errc::invalid, fmt::format("line {}: {} is listed twice", row.line, to_text(partition)));
     return {};
 }
 

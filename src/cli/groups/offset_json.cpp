@@ -28,7 +28,8 @@ Result<std::int64_t> number_of(const json::object& entry, std::string_view name)
 Result<> add_entry(const json::value& value, PartitionOffsets& offsets) {
     const json::object* const entry = value.if_object();
     if (entry == nullptr)
-        return fail(Errc::invalid, fmt::format("{} has no topic, partition and offset", json::serialize(value)));
+        return fail(Errc::invalid,
+                    fmt::format("{} is not an object with topic, partition and offset", json::serialize(value)));
     const json::value* const topic = entry->if_contains("topic");
     if (topic == nullptr || !topic->is_string() || topic->get_string().empty() ||
         topic->get_string().size() > protocol::max_text_bytes)
@@ -39,7 +40,7 @@ Result<> add_entry(const json::value& value, PartitionOffsets& offsets) {
         return fail(Errc::invalid, fmt::format("there is no partition {}", index));
     const TopicPartition partition{std::string(topic->get_string()), static_cast<std::int32_t>(index)};
     if (!offsets.emplace(partition, offset).second)
-        return fail(Errc::invalid, fmt::format("{} is there twice", to_text(partition)));
+        return fail(Errc::invalid, fmt::format("{} is listed twice", to_text(partition)));
     return {};
 }
 

@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include <moldau/base/crc32c.h>
+#include <moldau/base/plural.h>
 #include <moldau/protocol/reader.h>
 #include <moldau/protocol/records/aborted_txn.h>
 #include <moldau/protocol/records/producer_snapshot.h>
@@ -36,7 +37,7 @@ void check_sanity(const std::string& path, const Index& index, std::size_t entry
     const bool is_whole = index.content.size() % entry_bytes == 0;
     const bool is_sane = is_whole && last >= index.base;
     if (!is_whole)
-        writer.problem(fmt::format("{}: its size is no multiple of {}", path, entry_bytes));
+        writer.problem(fmt::format("{}: its size is not a multiple of {}", path, entry_bytes));
     else if (!is_sane)
         writer.problem(fmt::format("{}: its last offset {} is before its first, {}", path, last, index.base));
     if (is_sane) writer.line(fmt::format("{} passed sanity check.", path));
@@ -172,7 +173,8 @@ Result<> dump_aborted_transactions(runtime::Disk& disk, const std::string& path,
         protocol::Reader reader(ByteView(content).subspan(at, entry_bytes));
         const auto version = reader.integer<std::int16_t>();
         if (version != 0) {
-            done = fail(Errc::corrupt, fmt::format("{}: version {} at position {}; 0 is known", path, version, at));
+            done = fail(Errc::corrupt,
+                        fmt::format("{}: version {} at position {}; only version 0 is supported", path, version, at));
             break;
         }
         const auto aborted = protocol::AbortedTxn::decode(reader, version);
@@ -186,7 +188,8 @@ Result<> dump_aborted_transactions(runtime::Disk& disk, const std::string& path,
     }
     writer.end_rows();
     if (done && content.size() % entry_bytes != 0)
-        writer.problem(fmt::format("{}: {} bytes at its end are no whole entry", path, content.size() % entry_bytes));
+        writer.problem(fmt::format("{}: the file ends with an incomplete entry of {}", path,
+                                   counted(content.size() % entry_bytes, "byte")));
     return done;
 }
 
@@ -196,7 +199,7 @@ Result<> dump_producer_snapshot(runtime::Disk& disk, const std::string& path, Du
     protocol::Reader reader(content);
     const auto version = reader.integer<std::int16_t>();
     if (reader.ok() && version != protocol::ProducerSnapshot::max_version)
-        return fail(Errc::unsupported, fmt::format("{}: version {}; 1 is known", path, version));
+        return fail(Errc::unsupported, fmt::format("{}: version {}; only version 1 is supported", path, version));
     const auto snapshot = protocol::ProducerSnapshot::decode(reader, protocol::ProducerSnapshot::max_version);
     if (const Result<> whole = reader.finish("the snapshot"); !whole)
         return fail(Errc::corrupt, fmt::format("{}: {}", path, whole.error().message));

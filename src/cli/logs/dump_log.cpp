@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include <moldau/base/plural.h>
 #include <moldau/protocol/batch_builder.h>
 #include <moldau/protocol/message_set.h>
 #include <moldau/raft/control_records.h>
@@ -54,10 +55,9 @@ class LogDumper {
     /// Says where offsets are missing between records, as compaction leaves them.
     void report_gaps() const {
         if (gaps_ > 0)
-            writer_.note(
-                fmt::format("{}: offsets are missing in {} places, as compaction leaves them; first between "
-                            "{} and {}",
-                            path_, gaps_, first_gap_.first, first_gap_.second));
+            writer_.note(fmt::format(
+                "{}: offsets are missing in {}, which is normal after compaction; the first gap is between {} and {}",
+                path_, counted(gaps_, "place"), first_gap_.first, first_gap_.second));
     }
 
  private:
@@ -262,7 +262,8 @@ Result<> dump_batches(runtime::Disk& disk, const std::string& path, const LogDum
     if (!read) return std::unexpected(read.error());
     dumper.report_gaps();
     if (writer.is_read() && file.trailing_bytes() > 0 && !asked.max_bytes)
-        writer.problem(fmt::format("{}: {} bytes at its end are no whole batch", path, file.trailing_bytes()));
+        writer.problem(fmt::format("{}: the file ends with an incomplete batch of {}", path,
+                                   counted(file.trailing_bytes(), "byte")));
     return {};
 }
 

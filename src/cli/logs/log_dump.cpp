@@ -18,8 +18,8 @@ Result<> dump_file(runtime::Disk& disk, const std::string& path, const LogDump& 
     if (path.ends_with(suffix::txn_index)) return dump_aborted_transactions(disk, path, writer);
     if (path.ends_with(suffix::index)) return dump_offset_index(disk, path, asked, writer);
     if (path.ends_with(suffix::snapshot)) return dump_producer_snapshot(disk, path, writer);
-    return fail(Errc::invalid, fmt::format("{} is no file of a log: they end in {}, {}, {}, {}, {} or {}", path,
-                                           suffix::log, suffix::index, suffix::time_index, suffix::txn_index,
+    return fail(Errc::invalid, fmt::format("{} is not a file of a log: its name must end in {}, {}, {}, {}, {} or {}",
+                                           path, suffix::log, suffix::index, suffix::time_index, suffix::txn_index,
                                            suffix::snapshot, raft::snapshot_suffix));
 }
 

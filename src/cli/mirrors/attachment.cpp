@@ -108,8 +108,9 @@ runtime::Task<void> show_attachment(const Context& context, const MirrorCommand&
                  context.session.cluster().id);
     Outcome<AttachmentPreview> preview = co_await preview_attachment(context.session, asked.name, changes);
     if (!preview) {
-        context.note("moldau: they take the source's settings and group offsets, which cannot be listed now: {}",
-                     preview.error().message);
+        context.note(
+            "moldau: the topics will get the source's settings and group offsets, which cannot be listed now: {}",
+            preview.error().message);
         co_return;
     }
     const std::set<std::string> selected(topics.begin(), topics.end());
@@ -122,10 +123,11 @@ runtime::Task<void> show_attachment(const Context& context, const MirrorCommand&
     print_changes(context, *preview, removes_records, json);
     if (removes_records && !preview->own_records.empty())
         context.note(
-            "The brokers save the records that only this cluster has, and remove them; see 'moldau mirror tails "
-            "--help'. If clients still use this cluster, it is the wrong one.");
+            "The brokers save the records that only this cluster has, and then remove them from the topics; see "
+            "'moldau mirror tails --help'. If clients still use this cluster, you are running the command against the "
+            "wrong cluster.");
     if (std::ranges::count(preview->others, "", &AttachmentPreview::Other::topic) > 0)
-        context.note("The commands below bring back no ACLs. Save them first with 'moldau export'.");
+        context.note("The commands below do not restore ACLs. Save them first with 'moldau export'.");
     const auto is_attached = [&overview](const std::string& name) {
         return overview.topics.contains(name) && metadata::is_copy(overview.topics.at(name).state);
     };
@@ -139,8 +141,8 @@ runtime::Task<void> show_attachment(const Context& context, const MirrorCommand&
     constexpr std::size_t max_shown_commands = 20;
     const std::size_t shown = asked.executes ? commands.size() : std::min(commands.size(), max_shown_commands);
     context.note(
-        "These commands make the topics writable again, with their settings and offsets. They bring back no records "
-        "that {} has removed meanwhile, and remove none that were copied.",
+        "These commands make the topics writable again, with their settings and offsets. They do not restore records "
+        "that {} has removed meanwhile, and they do not remove records that were copied.",
         removes_records ? "this command or the source's retention" : "the source's retention");
     for (const std::string& command : std::span(commands).first(shown)) context.note("  {}", command);
     if (shown < commands.size())

@@ -16,7 +16,7 @@ MirrorTask run_mirror_command(const Context& context, const MirrorCommand& asked
     }
     if (asked.verb != create && asked.verb != rejoin && !overview.mirrors.contains(asked.name))
         co_return failed(FailureKind::not_found,
-                         fmt::format("there is no mirror '{}'; 'moldau mirror list' shows what there is", asked.name));
+                         fmt::format("there is no mirror '{}'; 'moldau mirror list' lists the mirrors", asked.name));
     if (asked.verb == create || asked.verb == alter || asked.verb == remove)
         co_return co_await define_mirror(context, asked, overview);
     if (asked.verb == verify) co_return co_await verify_mirror(context, asked);

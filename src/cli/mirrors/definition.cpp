@@ -55,10 +55,10 @@ MirrorTask await_first_round(const Context& context, const MirrorCommand& asked,
             co_return Outcome<>();
         }
         if (shard.now() >= deadline)
-            co_return failed(
-                FailureKind::timed_out,
-                fmt::format("the mirror is saved, but its first round has not ended; see 'moldau mirror describe {}'",
-                            asked.name));
+            co_return failed(FailureKind::timed_out,
+                             fmt::format("the mirror is saved, but its first synchronisation with the source has not "
+                                         "finished; see 'moldau mirror describe {}'",
+                                         asked.name));
         co_await runtime::sleep_until(shard, shard.now() + definition_poll);
     }
 }
@@ -70,8 +70,8 @@ void warn_of_excluded_retention(const Context& context, const MirrorChanges& cha
     const auto copied = settings.copied_settings();
     if (!copied.contains("retention.ms") || !copied.contains("retention.bytes") || !copied.contains("cleanup.policy"))
         context.note(
-            "moldau: the source's deletions still apply: records that its retention or a trim removes go here too. A "
-            "retention of this cluster's own can only be shorter");
+            "moldau: the source's deletions still apply: records that its retention or a trim removes are deleted here "
+            "too. This cluster's own retention can delete records earlier, but cannot keep them longer");
 }
 
 /// Names the records and topics that only the source has, because nothing reports them after the deletion.
@@ -132,9 +132,10 @@ runtime::Task<Outcome<std::pair<MirrorChanges, SourceInfo>>> check_definition(co
         for (const auto& [key, value] : changes)
             if (const auto found = existing->second.settings.find(key);
                 found == existing->second.settings.end() || found->second != value)
-                co_return failed(FailureKind::exists,
-                                 fmt::format("mirror '{}' exists with another {}; 'moldau mirror alter' changes it",
-                                             asked.name, key));
+                co_return failed(
+                    FailureKind::exists,
+                    fmt::format("mirror '{}' exists with another value of {}; 'moldau mirror alter' changes it",
+                                asked.name, key));
     if (existing == overview.mirrors.end()) changes.try_emplace(std::string(metadata::mirror_defining_key), ".*");
     if (const Result<> valid = metadata::check_mirror_name(asked.name); !valid)
         co_return failed(FailureKind::invalid, valid.error().message);

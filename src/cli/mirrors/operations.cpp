@@ -77,7 +77,7 @@ class MirrorRun {
             (asked_.verb == MirrorVerb::restore || asked_.verb == MirrorVerb::rejoin || asked_.cancels))
             CLI_CO_CHECK(co_await check_result());
         if (context_.json()) context_.print(json_.end_object().take() + "\n");
-        context_.note("{}", asked_.executes ? "Done." : "Nothing was changed; --execute does it.");
+        context_.note("{}", asked_.executes ? "Done." : "Nothing was changed; add --execute to do it.");
         co_return Outcome<>();
     }
 
@@ -175,10 +175,10 @@ class MirrorRun {
                     candidates.push_back(name);
         }
         const std::string_view what =
-            attaches(asked_) ? "that both clusters have, as a source and its copy. A topic that was restored from a "
-                               "backup is neither: delete it here, and the mirror copies it again"
-                             : "of the mirror that is in a state for this command. Is this the right "
-                               "cluster, and has a former source been attached?";
+            attaches(asked_) ? "that both clusters have, one as the source and the other as its copy. A topic that was "
+                               "restored from a backup does not count: delete it here, and the mirror copies it again"
+                             : "of the mirror whose state allows this command. Is this the right cluster, and has a "
+                               "former source been attached?";
         CLI_CO_TRY(topics, select_matching(asked_.topics, std::move(candidates), what, Purpose::change));
         if (topics.empty()) co_return failed(FailureKind::not_found, fmt::format("there is no topic {}", what));
         operation_.topics = std::move(topics);
@@ -223,11 +223,12 @@ class MirrorRun {
         if (!context_.json()) context_.print(table.text());
         if (asked_.verb == MirrorVerb::failover)
             context_.note(
-                "Records that the source took after its last response stay there, and open transactions are aborted.");
+                "Records that the source accepted after its last response to the mirror are not copied, and open "
+                "transactions are aborted.");
         if (has_frozen)
             context_.note(
                 "The switch that has frozen topics here may have made them writable in the other cluster. Keep clients "
-                "away from it.");
+                "away from that cluster.");
     }
 
     MirrorTask show_tails() {
@@ -249,9 +250,10 @@ class MirrorRun {
                 : table.text() +
                       "\nThe brokers save these records before they remove them; see 'moldau mirror tails --help'.\n";
         for (const OffsetInTail& each : groups) {
-            text += visible(each.has_members
-                                ? fmt::format("Group '{}' reads these partitions, and must stop first.\n", each.group)
-                                : fmt::format("Group '{}' moves back to where the logs agree.\n", each.group));
+            text += visible(
+                each.has_members
+                    ? fmt::format("Group '{}' reads these partitions, and must stop first.\n", each.group)
+                    : fmt::format("Group '{}' is reset to the offset at which the logs diverge.\n", each.group));
             json_.begin_object().field("group", each.group).field("has_members", each.has_members).end_object();
         }
         json_.end_array();
@@ -286,9 +288,9 @@ class MirrorRun {
             for (const auto& [name, offset] : each.present) rows += offset_row(each.group, name, offset);
         context_.note(
             "{}These offsets are removed with their topics, and then set again. If this command does not end with "
-            "'Done', save these rows as offsets.csv and repeat it. Once 'moldau mirror verify' passes, for each group "
-            "that the mirror does not copy: "
-            "moldau group reset-offsets GROUP --from-file offsets.csv --execute",
+            "'Done', save these rows as offsets.csv and repeat the command. Once 'moldau mirror verify' passes, run "
+            "this for each group that the mirror does not copy: moldau group reset-offsets GROUP --from-file "
+            "offsets.csv --execute",
             rows);
     }
 
@@ -317,7 +319,8 @@ class MirrorRun {
         CLI_CO_TRY(groups, co_await promote_copies(operation_));
         for (const std::string& group : groups)
             context_.note(
-                "moldau: group '{}' still has members at the source. What they commit from now on is read again here",
+                "moldau: group '{}' still has members at the source. Records that they commit from now on will be read "
+                "again here",
                 group);
         co_return co_await check_nothing_is_left();
     }
@@ -447,11 +450,9 @@ class MirrorRun {
         for (const MirrorDifference& each : comparison ? comparison->differences : std::vector<MirrorDifference>())
             if (!passes_by_itself(each) && each.kind != round_problems::acls) problem = each.to_text();
         if (problem.empty()) co_return Outcome<>();
-        co_return failed(
-            FailureKind::other,
-            fmt::format("the topics are writable here, but the former source is no whole copy yet: {}. Run "
-                        "'moldau mirror verify {}' there",
-                        problem, back.mirror));
+        co_return failed(FailureKind::other, fmt::format("the topics are writable here, but the former source is not a "
+                                                         "complete copy yet: {}. Run 'moldau mirror verify {}' there",
+                                                         problem, back.mirror));
     }
 
     const Context& context_;

@@ -6,6 +6,7 @@
 #include <fmt/ranges.h>
 
 #include <moldau/base/number.h>
+#include <moldau/base/plural.h>
 #include <moldau/base/utc.h>
 #include <moldau/client/admin/configs.h>
 #include <moldau/client/admin/tail_records.h>
@@ -29,7 +30,8 @@ Outcome<> keep_selected_tails(const MirrorCommand& asked, ClusterTails& tails) {
                   [&topics](const auto& each) { return std::ranges::count(topics, each.first.topic) == 0; });
     if (asked.target.empty() || topics.size() < 2 || !asked.topics.empty()) return {};
     return failed(FailureKind::invalid,
-                  fmt::format("{} topics have tails; name those for '{}' with --topics", topics.size(), asked.target));
+                  fmt::format("{} topics have tails; use --topics to choose those whose records go to '{}'",
+                              topics.size(), asked.target));
 }
 
 void print_tails(const Context& context, const MirrorCommand& asked, const ClusterTails& tails,
@@ -79,7 +81,9 @@ MirrorTask check_repeats(const Context& context, const MirrorCommand& asked, con
             "{} no longer has offset {}, so it is unknown whether its consumers have had the first records of the tail",
             to_text(name), first);
         if (asked.executes && !asked.accepts_repeats && asked.target == name.topic)
-            co_return failed(FailureKind::other, doubt + ". Look at them in another topic, or add --accept-repeats");
+            co_return failed(
+                FailureKind::other,
+                doubt + ". Send them to another topic with --to and inspect them there, or add --accept-repeats");
         context.note("moldau: {}", doubt);
     }
     co_return Outcome<>();
@@ -96,10 +100,11 @@ Outcome<> check_one_restore(const ClusterTails& tails) {
             has_several = has_several || std::ranges::count(files, file.broker, &TailFile::broker) > 1;
         }
     if (times.empty() || (!has_several && *times.rbegin() - *times.begin() <= longest_restore_ms)) return {};
-    return failed(FailureKind::other,
-                  fmt::format("the tails were saved between {} and {}, so some may hold the records of a drill. Look "
-                              "at them in another topic, and choose them with --since",
-                              utc(*times.begin()), utc(*times.rbegin())));
+    return failed(
+        FailureKind::other,
+        fmt::format("the tails were saved between {} and {}, so some may hold the records of a failover drill. Send "
+                    "them to another topic with --to and inspect them there, then choose the tails with --since",
+                    utc(*times.begin()), utc(*times.rbegin())));
 }
 
 /// Returns why a tail may still be the only copy of some records after they are produced.
@@ -117,9 +122,9 @@ runtime::Task<Outcome<std::vector<std::string>>> find_last_copies(const Context&
     for (const auto& [name, count] : counts) {
         if (count.common > 0)
             reasons.push_back(
-                fmt::format("{} records of {} are omitted, because it has had their offsets and epochs. If the topic "
-                            "was recreated since, use 'moldau storage tails export'",
-                            count.common, to_text(name)));
+                fmt::format("omitted {} of {}, because the partition has or had records with the same offsets and "
+                            "leader epochs. If the topic was recreated since, use 'moldau storage tails export'",
+                            counted(count.common, "record"), to_text(name)));
         if (expires && count.oldest && now - *count.oldest > retention_ms)
             reasons.push_back(
                 fmt::format("records of {} are older than the retention.ms of '{}', which may delete them at once",
@@ -171,8 +176,8 @@ MirrorTask handle_saved_tails(const Context& context, const MirrorCommand& asked
     print_tails(context, asked, tails, counts);
     for (const auto& [name, count] : counts)
         if (count.present > 0)
-            context.note("An earlier run has produced {} records of {}; they were not repeated.", count.present,
-                         to_text(name));
+            context.note("An earlier run has produced {} of {}, which this run did not repeat.",
+                         counted(count.present, "record"), to_text(name));
     if (!done && asked.executes && !counts.empty())
         done.error().message += "\nThe column RECORDS shows how many were produced. The next run goes on after them.";
     CLI_CO_CHECK(done);
@@ -184,12 +189,12 @@ MirrorTask handle_saved_tails(const Context& context, const MirrorCommand& asked
                              "the tails are kept for that reason; --discard without --to deletes them");
         // Produced records are recognized only as long as all tails of their partition exist.
         if (!counts.empty())
-            context.note("All records are produced. If the rest fails, repeat the command without --to.");
+            context.note("All records are produced. If discarding the tails fails, repeat the command without --to.");
         CLI_CO_CHECK(co_await discard_tails(context, tails));
     }
     if (!changes || tails.partitions.empty()) co_return Outcome<>();
     if (!asked.executes) {
-        context.note("Nothing was changed; --execute does it.");
+        context.note("Nothing was changed; add --execute to do it.");
     } else {
         context.note("{}", asked.discards ? "Done." : "Done. The tails remain; --discard removes them.");
     }

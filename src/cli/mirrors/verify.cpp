@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <moldau/base/plural.h>
+
 #include "../topics/selection.h"
 #include "commands.h"
 
@@ -40,11 +42,14 @@ MirrorTask verify_mirror(const Context& context, const MirrorCommand& asked) {
     }
     if (writable > 0)
         context.note(
-            "moldau: {} topics are no copies here, so only records that the source has beyond their promotion count",
-            writable);
+            "moldau: {} not mirrored here any more. For such a topic, the only check is whether the source has records "
+            "beyond the point of promotion",
+            counted(writable, "topic is", "topics are"));
     if (!comparison.differences.empty())
-        co_return failed(FailureKind::other, fmt::format("found {} differences", comparison.differences.size()));
-    context.note("{} topics agree with the source{}.", compared, asked.compares_records ? ", record by record" : "");
+        co_return failed(FailureKind::other,
+                         fmt::format("found {}", counted(comparison.differences.size(), "difference")));
+    context.note("{} with the source{}.", counted(compared, "topic agrees", "topics agree"),
+                 asked.compares_records ? ", record by record" : "");
     co_return Outcome<>();
 }
 

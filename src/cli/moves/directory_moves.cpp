@@ -5,6 +5,7 @@
 
 #include <fmt/ranges.h>
 
+#include <moldau/base/plural.h>
 #include <moldau/client/admin/disk_moves.h>
 #include <moldau/config/directory_path.h>
 
@@ -93,9 +94,10 @@ void show_directory_plan(const Context& context, const DirectoryPlan& plan) {
                   {replica.size_bytes, size_text(replica.size_bytes)}});
     if (context.json() || !list.empty()) context.print(list.text(context.json()));
     if (!plan.leaving.empty())
-        print_result(context, fmt::format("Moves away from {} that end: {}.", plan.target, plan.leaving.size()));
+        print_result(context, fmt::format("Moves away from {} to cancel: {}.", plan.target, plan.leaving.size()));
     if (plan.replicas.empty() && plan.leaving.empty())
-        print_result(context, fmt::format("Nothing to move: the broker has none of them outside {}.", plan.target));
+        print_result(context, fmt::format("Nothing to move: the broker has none of the selected replicas outside {}.",
+                                          plan.target));
 }
 
 Task<Outcome<>> start_directory_moves(Session& session, NodeId broker, const DirectoryPlan& plan) {
@@ -128,7 +130,7 @@ MoveTask run_move_command(const Context& context, const DirectoryMove& asked) {
                                      plan.target, size_text(plan.free_bytes)));
     show_directory_plan(context, plan);
     if (!asked.options.execute) {
-        if (!plan.replicas.empty() || !plan.leaving.empty()) context.note("moldau: --execute carries this out");
+        if (!plan.replicas.empty() || !plan.leaving.empty()) context.note("moldau: add --execute to carry this out");
         co_return Outcome<>();
     }
     if (const auto rate = asked.options.throttle_bytes)
@@ -147,9 +149,9 @@ MoveTask run_move_command(const Context& context, const DirectoryMove& asked) {
     if (removed) print_result(context, "Removed the throttle.");
     if (!removed && asked.options.throttle_bytes) co_return removed;
     if (rest.replicas.empty()) co_return Outcome<>();
-    co_return failed(FailureKind::other,
-                     fmt::format("{} replicas have not moved, among them {}; the log of broker {} has the reason",
-                                 rest.replicas.size(), to_text(rest.replicas.begin()->first), asked.broker));
+    co_return failed(FailureKind::other, fmt::format("{} not moved, such as {}; the log of broker {} has the reason",
+                                                     counted(rest.replicas.size(), "replica has", "replicas have"),
+                                                     to_text(rest.replicas.begin()->first), asked.broker));
 }
 
 }  // namespace moldau::cli

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <moldau/base/json.h>
+#include <moldau/base/plural.h>
 #include <moldau/client/admin/brokers.h>
 #include <moldau/client/admin/configs.h>
 #include <moldau/client/admin/move_requests.h>
@@ -105,16 +106,17 @@ MoveTask run_move_command(const Context& context, const ClusterDrain& asked) {
     if (left.empty()) co_return Outcome<>();
     if (asked.is_undone) {
         context.note(
-            "moldau: it is not in sync for {} more, or has a new address; 'moldau partition elect' gives them back "
-            "later",
-            left.size());
+            "moldau: the broker does not lead {} yet, because it is not in sync or has a new address; run 'moldau "
+            "partition elect' later to give the leadership back",
+            counted(left.size(), "other partition"));
         co_return Outcome<>();
     }
     const std::string others = left.size() > 1 ? fmt::format(" and {} more", left.size() - 1) : "";
-    co_return failed(FailureKind::other, fmt::format("it still leads {}{}, because no other replica is in sync and not "
-                                                     "drained, or the next one has a new address; 'moldau "
-                                                     "partition move' gives a partition other replicas",
-                                                     to_text(*left.begin()), others));
+    co_return failed(
+        FailureKind::other,
+        fmt::format("it still leads {}{}, because every other replica is out of sync or drained, or the next leader's "
+                    "broker has a new address; 'moldau partition move' gives a partition other replicas",
+                    to_text(*left.begin()), others));
 }
 
 }  // namespace moldau::cli

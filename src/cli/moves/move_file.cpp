@@ -37,14 +37,14 @@ Result<> add_target(const boost::json::value& entry, LogDirs log_dirs, Reassignm
     const boost::json::array* ids = array_member(entry, "replicas");
     if (!topic || topic->empty() || topic->size() > protocol::max_text_bytes)
         return fail(Errc::invalid, "\"topic\" must be the name of a topic");
-    if (!index || !is_id(*index)) return fail(Errc::invalid, "\"partition\" must be a number from 0 on");
+    if (!index || !is_id(*index)) return fail(Errc::invalid, "\"partition\" must be a number, 0 or greater");
     if (ids == nullptr || !std::all_of(ids->begin(), ids->end(), is_id))
         return fail(Errc::invalid, "\"replicas\" must be a list of broker ids, such as [1,2,3]");
     BrokerIds replicas;
     for (const boost::json::value& id : *ids) replicas.emplace_back(static_cast<std::int32_t>(id.get_int64()));
     const TopicPartition name{std::string(*topic), static_cast<std::int32_t>(*index)};
     if (!targets.replicas.emplace(name, std::move(replicas)).second)
-        return fail(Errc::invalid, fmt::format("{} is there twice", to_text(name)));
+        return fail(Errc::invalid, fmt::format("{} is listed twice", to_text(name)));
     const boost::json::array* paths = array_member(entry, "log_dirs");
     return paths == nullptr ? Result<>() : add_directories(*paths, name, log_dirs, targets);
 }

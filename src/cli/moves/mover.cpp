@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <moldau/base/plural.h>
 #include <moldau/client/admin/move_requests.h>
 #include <moldau/client/admin/throttle.h>
 
@@ -18,8 +19,8 @@ namespace {
 
 constexpr runtime::Duration diversion_poll_interval = std::chrono::milliseconds(100);
 constexpr std::string_view how_to_continue =
-    "The moves go on, with their throttle. Run the command again to finish; 'moldau partition cancel --all' takes them "
-    "back";
+    "The moves go on, with their throttle. Run the command again to finish; 'moldau partition cancel --all' cancels "
+    "them";
 
 Task<Outcome<MoveProgress>> poll_reassignments(Session& session, const Moves& moves) {
     CLI_CO_TRY(running, co_await fetch_running_moves(session));
@@ -95,8 +96,8 @@ Task<Outcome<>> execute_moves(const Context& context, const ClusterLayout& clust
     }
     if (refusals->empty()) co_return Outcome<>();
     const Failure& first = refusals->begin()->second.failure;
-    co_return failed(first.code,
-                     fmt::format("{} moves were rejected; the first is {}", refusals->size(), first.message));
+    co_return failed(first.code, fmt::format("{} rejected; the first is {}",
+                                             counted(refusals->size(), "move was", "moves were"), first.message));
 }
 
 Task<Outcome<>> finish_moves(const Context& context, const Moves& moves) {
@@ -115,8 +116,9 @@ Task<Outcome<>> finish_moves(const Context& context, const Moves& moves) {
     if (!moves.empty()) print_result(context, fmt::format("Moves completed: {}.", moves.size() - diverted.size()));
     if (was_throttled) print_result(context, "Removed the throttle.");
     if (diverted.empty()) co_return Outcome<>();
-    co_return failed(FailureKind::other, fmt::format("{} moves were cancelled or changed meanwhile, among them {}",
-                                                     diverted.size(), to_text(*diverted.begin())));
+    co_return failed(FailureKind::other,
+                     fmt::format("{} cancelled or changed meanwhile, such as {}",
+                                 counted(diverted.size(), "move was", "moves were"), to_text(*diverted.begin())));
 }
 
 }  // namespace moldau::cli

@@ -163,7 +163,9 @@ MoveTask run_move_command(const Context& context, const ClusterDecommission& ask
     for (bool is_first = true;; is_first = false) {
         CLI_CO_TRY(moves, make_plan(cluster.layout, goals));
         show_plan(context, cluster, moves, asked.options,
-                  is_first ? "Running brokers that leave are cordoned, stopped ones are unregistered." : "");
+                  is_first ? "A leaving broker is cordoned if it is running, so that it gets no new replicas, and "
+                             "unregistered if it is stopped."
+                           : "");
         if (!asked.options.execute) co_return Outcome<>();
         if (is_first) CLI_CO_CHECK(co_await cordon(context.session, cluster.layout, asked.brokers));
         CLI_CO_CHECK(co_await execute_moves(context, cluster, moves, asked.options));

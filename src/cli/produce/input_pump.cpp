@@ -1,6 +1,7 @@
 #include "produce/input_pump.h"
 
 #include <moldau/base/number.h>
+#include <moldau/base/plural.h>
 #include <moldau/base/text.h>
 #include <moldau/base/utf8.h>
 
@@ -129,15 +130,15 @@ void InputPump::check_copy(const protocol::RecordToWrite& record, std::int32_t p
     are_keys_in_place_ = partition == partition_of_key(*record.key, static_cast<std::int32_t>(partitions_.size()));
     if (!are_keys_in_place_)
         context_.note(
-            "moldau: line {} keeps its partition, but Java's producers send its key to another one; --repartition "
-            "would place records by their keys",
+            "moldau: line {} goes to the partition that it names, but Java's producers would send its key to another "
+            "partition; --repartition would place records by their keys",
             lines_);
 }
 
 void InputPump::refuse(const std::string& reason) {
     // Kafka's tool stops at such a line too.
     if (transactions_ != nullptr || asked_.tool_reader) {
-        input_failure_ = fmt::format("line {} is no record: {}", lines_, reason);
+        input_failure_ = fmt::format("line {} is not a valid record: {}", lines_, reason);
         return;
     }
     // The first few tell what is wrong with the rest. With a schema, each line may have another mistake.
@@ -154,8 +155,8 @@ void InputPump::take_last(std::string_view line) {
     const std::size_t carriage_return = line.find('\r');
     if (!asked_.raw && lines_ == 0 && carriage_return < line.size() - 1)
         input_failure_ =
-            "carriage returns alone end its lines: convert them, such as with tr '\\r' '\\n', or send it as "
-            "one record with --raw";
+            "its lines end with a carriage return and no line feed: convert them, such as with tr '\\r' '\\n', or send "
+            "it as one record with --raw";
     else
         take(line);
 }
@@ -163,8 +164,8 @@ void InputPump::take_last(std::string_view line) {
 bool InputPump::check_text(std::string_view line) {
     if (lines_ == 0 && is_utf16_or_utf32(line))
         input_failure_ =
-            "it is UTF-16 or UTF-32, whose lines would fall apart: convert it to UTF-8, such as with iconv "
-            "-f UTF-16 -t UTF-8, or send its bytes with --raw";
+            "it is UTF-16 or UTF-32, which cannot be split into lines correctly: convert it to UTF-8, such as with "
+            "iconv -f UTF-16 -t UTF-8, or send its bytes with --raw";
     if (!input_failure_.empty()) return false;
     if (asked_.json) return true;
     if (lines_ == 0 && line.starts_with(R"({"topic":")") && line.contains(R"(,"offset":)"))
@@ -174,7 +175,7 @@ bool InputPump::check_text(std::string_view line) {
         is_utf8_so_far_ = false;
         context_.note(
             "moldau: line {} is not UTF-8, and is sent as it is. Convert text first, such as with iconv -f "
-            "WINDOWS-1252 -t UTF-8; --raw is for bytes that are no text",
+            "WINDOWS-1252 -t UTF-8; --raw is for binary data",
             lines_ + 1);
     }
     return true;
@@ -187,9 +188,9 @@ std::int32_t InputPump::partition_of(const LineRecord& record) {
         // The records of a partition stay together and in order.
         if (*record.partition >= count && std::exchange(has_all_partitions_, false))
             context_.note(
-                "moldau: the topic has only {} partitions, so the records of partition {} go to partition {}, "
-                "and so on; --repartition would place them by their keys",
-                count, *record.partition, *record.partition % count);
+                "moldau: the topic has only {}, so the records of partition {} go to partition {}, and so on; "
+                "--repartition would place them by their keys",
+                counted(count, "partition"), *record.partition, *record.partition % count);
         return static_cast<std::int32_t>(*record.partition % count);
     }
     if (record.key) return partition_of_key(*record.key, static_cast<std::int32_t>(partitions_.size()));

@@ -42,7 +42,7 @@ Result<std::optional<std::int64_t>> read_line_number(const boost::json::object& 
     const boost::json::value* found = object.if_contains(name);
     if (found == nullptr || found->is_null()) return std::nullopt;
     if (found->is_int64() && found->get_int64() >= least && found->get_int64() <= most) return found->get_int64();
-    return fail(Errc::invalid, fmt::format("\"{}\" must be a whole number from {} on", name, least));
+    return fail(Errc::invalid, fmt::format("\"{}\" must be a whole number, {} or greater", name, least));
 }
 
 boost::json::parse_options deep_json() {
@@ -97,7 +97,8 @@ Result<> JsonLineParser::check_names(const boost::json::object& object) const {
         if (!is_key && name != "value_schema_id" && name != "value_schema_guid")
             return fail(
                 Errc::invalid,
-                fmt::format("a record has no member \"{}\"; without --json, the whole line is the value", name));
+                fmt::format("\"{}\" is not a valid field of a record; without --json, the whole line is the value",
+                            name));
         if (!(is_key ? format_.key_schema : format_.value_schema))
             return fail(Errc::invalid,
                         fmt::format("it was decoded: consume without --decode for an exact copy, or encode it with {}",

@@ -1,5 +1,6 @@
 #include <ranges>
 
+#include <moldau/base/plural.h>
 #include <moldau/client/producer.h>
 #include <moldau/protocol/messages/init_producer_id.h>
 
@@ -23,7 +24,7 @@ Task<Outcome<std::vector<std::int32_t>>> find_partitions(Session& session, const
     const TopicInfo* topic = session.topic(asked.topic);
     if (topic == nullptr || topic->error == ErrorCode::unknown_topic_or_partition)
         co_return failed(FailureKind::not_found,
-                         fmt::format("topic '{0}' does not exist; 'moldau topic create {0}' makes it", asked.topic));
+                         fmt::format("topic '{0}' does not exist; 'moldau topic create {0}' creates it", asked.topic));
     if (topic->error != ErrorCode::none)
         co_return std::unexpected(failure_of(topic->error, fmt::format("topic '{}'", asked.topic)));
     const auto indexes = std::views::keys(topic->partitions);
@@ -46,7 +47,7 @@ Task<Outcome<>> take_producer_id(const Context& context, AccumulatorOptions& bat
             batches.producer = {answer->producer_id, answer->producer_epoch};
             co_return Outcome<>();
         }
-        Failure failure = failure_of(answer->error_code, "a producer id (--no-idempotent does without)");
+        Failure failure = failure_of(answer->error_code, "a producer id (not needed with --no-idempotent)");
         if (!failure.retriable || shard.now() >= deadline) co_return std::unexpected(std::move(failure));
         co_await runtime::sleep_until(shard, runtime::after(shard.now(), std::chrono::milliseconds(100)));
     }
@@ -55,15 +56,16 @@ Task<Outcome<>> take_producer_id(const Context& context, AccumulatorOptions& bat
 ExitCode report_end(const Context& context, const Producer& producer, const InputPump& pump) {
     if (!pump.input_failure().empty()) context.note("moldau: standard input: {}", pump.input_failure());
     if (pump.interrupted() && pump.unsent_bytes() > 0)
-        context.note("moldau: the line that had not ended yet is not sent");
+        context.note("moldau: the last line was incomplete, and was not sent");
     if (pump.refused() > 5) context.note("moldau: {} lines were not sent", pump.refused());
     if (producer.stopped()) context.report(producer.failure());
     const std::int64_t lost = producer.added() - producer.acknowledged();
     if (lost > 0) {
         // What was refused is not there; what was sent and never answered may be.
         const bool unknown = producer.stopped() && producer.failure().code == FailureKind::timed_out;
-        context.note("moldau: {} of {} records were not acknowledged{}", lost, producer.added(),
-                     unknown ? "; they may be there all the same" : "");
+        context.note("moldau: {} of {} not acknowledged{}", lost,
+                     counted(producer.added(), "record was", "records were"),
+                     unknown ? "; they may have been written anyway" : "");
     }
     if (!pump.at_end())
         context.note("moldau: standard input was not read to its end: nothing{} was sent",
@@ -109,7 +111,7 @@ CommandTask produce_plainly(const Context& context, const Produce& asked, std::v
     }
     // An interrupt ends the input; the whole lines that were read are delivered.
     Terminal& terminal = context.world.terminal;
-    const auto tell_of_interrupt = interrupt_notice(terminal, "what was read is still delivered");
+    const auto tell_of_interrupt = interrupt_notice(terminal, "the records that were already read are still delivered");
     context.world.on_interrupt(tell_of_interrupt);
     Progress progress(context.world.shard, terminal, "Sent", shows_progress(terminal));
     Producer producer(context.session, options_of(asked), batches, std::bind_front(&Progress::add, &progress));
@@ -142,7 +144,8 @@ void report_uncommitted(const Context& context, const Transactions& transactions
         context.note("moldau: the open transaction was aborted");
     }
     if (transactions.committed() > 0) {
-        context.note("moldau: {} records were committed, the first ones of the input", transactions.committed());
+        context.note("moldau: {} committed, counted from the start of the input",
+                     counted(transactions.committed(), "record was", "records were"));
     } else if (!transactions.is_in_doubt()) {
         context.note("moldau: no record was committed");
     }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <moldau/base/json.h>
+#include <moldau/base/plural.h>
 #include <moldau/security/crypto.h>
 
 #include "../output/table.h"
@@ -65,7 +66,8 @@ class StoreCheck {
     Result<> expect_bytes(const std::string& key, objects::ByteRange range) {
         MOLDAU_TRY(bytes, objects_.get(key, range));
         if (text_of(bytes) == std::string_view(content_).substr(range.position, range.size_bytes)) return {};
-        return fail(Errc::corrupt, objects_.name() + " returns other bytes than were written; do not tier to it");
+        return fail(Errc::corrupt,
+                    objects_.name() + " returns other bytes than were written; do not use it as remote storage");
     }
 
     Result<> expect_objects(std::size_t expected) {
@@ -73,8 +75,8 @@ class StoreCheck {
         MOLDAU_CHECK(objects_.list(folder_, [&count](const objects::ObjectEntry&) { ++count; }));
         if (count == expected) return {};
         return fail(Errc::io,
-                    fmt::format("{} lists {} objects below {} instead of {}; its lists must show each change at once",
-                                objects_.name(), count, folder_, expected));
+                    fmt::format("{} lists {} below {} instead of {}; its listings must show each change at once",
+                                objects_.name(), counted(count, "object"), folder_, expected));
     }
 
     objects::Store& objects_;

@@ -60,20 +60,20 @@ void print_forgetting(const Context& context, const Forgetting& plan, const std:
     json.end_array().key("losses").begin_array();
     for (const std::string& loss : losses) json.value(loss);
     if (context.json()) return context.print(json.end_array().end_object().take() + "\n");
-    context.print(fmt::format("Cluster {}, last written {}: {} backups and {} other objects, {}.\n{}",
-                              visible(plan.cluster_id), plan.newest.time == no_timestamp ? "-" : utc(plan.newest.time),
-                              plan.backup_keys.size(), plan.record_keys.size(),
-                              size_text(static_cast<std::int64_t>(plan.size_bytes)),
-                              table.empty() ? "" : "\n" + table.text()));
+    context.print(
+        fmt::format("Cluster {}, last written {}: {} and {}, {}.\n{}", visible(plan.cluster_id),
+                    plan.newest.time == no_timestamp ? "-" : utc(plan.newest.time),
+                    counted(plan.backup_keys.size(), "backup"), counted(plan.record_keys.size(), "other object"),
+                    size_text(static_cast<std::int64_t>(plan.size_bytes)), table.empty() ? "" : "\n" + table.text()));
 }
 
 runtime::Task<Outcome<>> forget_cluster(const Context& context, const RemoteCommand& asked) {
     const std::optional<Uuid> owner = Uuid::parse(asked.backup);
     if (!owner)
-        co_return failed(
-            FailureKind::invalid,
-            fmt::format("'{}' is no owner; take the part of a name in 'moldau remote list --backups' before the slash",
-                        asked.backup));
+        co_return failed(FailureKind::invalid,
+                         fmt::format("'{}' is not the id of a backup's owner; use the part before the slash of a name "
+                                     "that 'moldau remote list --backups' shows",
+                                     asked.backup));
     CLI_CO_CHECK(co_await context.session.refresh(std::nullopt));
     std::set<TopicId> live_topics;
     for (const auto& [name, topic] : context.session.cluster().topics) live_topics.insert(topic.id);
@@ -117,7 +117,7 @@ runtime::Task<Outcome<>> forget_cluster(const Context& context, const RemoteComm
     print_forgetting(context, *plan, losses, asked.executes && is_allowed);
     for (const std::string& loss : losses) context.note("moldau: {}", loss);
     if (!is_allowed)
-        co_return failed(FailureKind::other, "nothing is removed; --accept-loss removes the objects all the same");
+        co_return failed(FailureKind::other, "nothing is removed; --accept-loss removes the objects anyway");
     context.note("{}", asked.executes ? "Done." : "Nothing is changed; --execute removes these objects for good.");
     co_return Outcome<>();
 }

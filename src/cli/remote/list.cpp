@@ -5,6 +5,7 @@
 #include <set>
 
 #include <moldau/base/json.h>
+#include <moldau/base/plural.h>
 #include <moldau/base/utc.h>
 
 #include "../output/progress.h"
@@ -174,7 +175,8 @@ ExitCode report_unusable(Terminal& terminal, const RemoteStore& store, const Sto
             report_remote_problem(terminal, fmt::format("{}{}: {}", store.prefix, name.stem(), each.error().message));
     }
     if (count == 0) return ExitCode::ok;
-    return report_remote_problem(terminal, fmt::format("{} segments cannot be used, and are not counted", count));
+    return report_remote_problem(
+        terminal, fmt::format("{} unusable and not counted", counted(count, "segment is", "segments are")));
 }
 
 Result<std::string> backups_text(const RemoteStore& store, OutputFormat output) {

@@ -53,15 +53,16 @@ class CatalogueReader {
         const TopicInfo* topic = context_.session.topic(topic_);
         if (topic == nullptr || topic->error == protocol::ErrorCode::unknown_topic_or_partition)
             co_return failed(FailureKind::not_found,
-                             fmt::format("the cluster has no topic {}, so it has never tiered", topic_));
+                             fmt::format("the cluster has no topic {}, so it has never used tiered storage", topic_));
         if (topic->error != protocol::ErrorCode::none)
             co_return std::unexpected(failure_of(topic->error, "topic " + topic_));
         for (const auto& [index, partition] : topic->partitions) partitions_.push_back(index);
         CLI_CO_TRY(starts,
                    co_await list_offsets(context_.session, topic_, partitions_, earliest_offset, false, outage_));
         if (std::ranges::any_of(starts, [](const auto& each) { return each.second > Offset(0); }))
-            co_return failed(FailureKind::other,
-                             fmt::format("records of {} were deleted, so no object can be judged", topic_));
+            co_return failed(
+                FailureKind::other,
+                fmt::format("records of {} were deleted, so it is unknown which objects are still in use", topic_));
         positions_ = std::move(starts);
         co_return Outcome<>();
     }

@@ -190,7 +190,8 @@ CommandTask plan_and_restore(const Context& context, const RemoteCommand& asked,
         done = co_await backup::execute_restore(restoring, options, *plan, progress);
     }
     if (plan->has_met_damage && !options.checks_extents) {
-        context.note("moldau: {}. All packs are checked for a new plan.", done.error().message);
+        context.note("moldau: {}. The restore now checks all .pack files of the backup and makes a new plan.",
+                     done.error().message);
         options.checks_extents = true;
         co_return co_await plan_and_restore(context, asked, std::move(options));
     }
@@ -206,7 +207,7 @@ CommandTask plan_and_restore(const Context& context, const RemoteCommand& asked,
         if (!plan->missing_objects.empty())
             context.note("{}", backup::advice_on_missing_objects(*plan, context.world.shard.clock().wall_time()));
         context.note("{}, because the restore would not bring back all records. The lines above name the choices.",
-                     options.checks_extents ? "The topics stay closed" : "Nothing is changed");
+                     options.checks_extents ? "The topics stay closed to clients" : "Nothing is changed");
     } else if (!executes && !plan->problems.empty()) {
         context.note("Nothing is changed. With --execute, the parts that are named above would not be restored.");
     } else if (!executes) {

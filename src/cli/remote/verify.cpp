@@ -18,8 +18,9 @@ std::string describe_topics_without_records(const backup::Backup& backup) {
         if (!topic.holds_records && topic.partitions.empty() && !declared::is_cluster_topic(name))
             names.push_back(name);
     if (names.empty()) return "";
-    return fmt::format("It has no records of {}, such as '{}': moldau.remote.backup.records is not true there.\n",
-                       counted(names.size(), "topic"), visible(names.front()));
+    return fmt::format(
+        "It has no records of {}, such as '{}': moldau.remote.backup.records is not true for such topics.\n",
+        counted(names.size(), "topic"), visible(names.front()));
 }
 
 }  // namespace
@@ -61,7 +62,7 @@ ExitCode remote_verify(Environment& environment, const RemoteCommand& asked, Out
             terminal,
             "the backup cannot restore all that it should. If it only lacks the newest records, repeat the command "
             "after the next backup. If a .pack is damaged and the cluster still runs, move it out of the store, and "
-            "its records are backed up again. Put other damaged objects back from the bucket's versions");
+            "its records are backed up again. Restore other damaged objects from their earlier versions in the bucket");
     if (!result->staleness.empty()) report_remote_problem(terminal, result->staleness);
     return is_good ? ExitCode::ok : ExitCode::failed;
 }

@@ -28,10 +28,11 @@ Outcome<security::HttpRequest> request_for(std::string_view url, const security:
     if (scheme_end != std::string_view::npos) url.remove_prefix(scheme_end + 3);
     while (url.ends_with('/')) url.remove_suffix(1);
     if ((scheme != "http" && scheme != "https") || url.empty() || url.find_first_of("@?# ") != std::string_view::npos)
-        return failed(FailureKind::invalid,
-                      fmt::format("the registry's URL must look like {}, or begin with https; a login "
-                                  "belongs into --command-config",
-                                  default_registry));
+        return failed(
+            FailureKind::invalid,
+            fmt::format(
+                "the registry's URL must look like {}, or begin with https; a login belongs in --command-config",
+                default_registry));
     security::HttpRequest request{.url = fmt::format("{}://{}", scheme, url),
                                   .max_response_bytes = max_registry_response_bytes};
     const std::string_view host = url.substr(0, url.starts_with('[') ? url.find(']') + 1 : url.find_first_of(":/"));

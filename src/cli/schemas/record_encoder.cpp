@@ -21,8 +21,9 @@ Outcome<> RecordEncoder::Part::load(RegistryClient& registry, const SchemaChoice
     id = found->id;
     message = choice.message;
     if (!message.empty() && schema->format() != schema::Format::protobuf)
-        return failed(FailureKind::invalid,
-                      fmt::format("the schema of '{}' is not Protobuf, so it has no messages", subject));
+        return failed(
+            FailureKind::invalid,
+            fmt::format("the schema of '{}' is not Protobuf, so it has no message types to choose from", subject));
     if (const auto trial = schema->encode(id, "{}", message); !trial && trial.error().code == Errc::not_found)
         return failed(FailureKind::not_found, trial.error().message);
     return {};

@@ -23,7 +23,7 @@ Outcome<SchemaText> read_schema_file(Terminal& terminal, const SchemaFile& file)
                                                        : posix::read_small_file(file.path, max_schema_file_bytes);
     if (!bytes && bytes.error().code != Errc::invalid) return std::unexpected(failure_of(bytes.error()));
     if (!bytes || bytes->size() > max_schema_file_bytes)
-        return wrong(fmt::format("a schema is a file of at most {} bytes", schema::max_schema_bytes));
+        return wrong(fmt::format("a schema file may have at most {} bytes", schema::max_schema_bytes));
     Result<std::string> text = utf8_of(*bytes);
     if (!text) return wrong(text.error().message);
     if (text->empty()) return wrong("it is empty");

@@ -102,14 +102,15 @@ CommandTask run_command(const Context& context, const AclExplain& asked) {
     const auto known = co_await fetch_authorizer_settings(context.session);
     if (!known)
         context.note(
-            "moldau: the broker does not tell super.users and allow.everyone.if.no.acl.found, which come on top");
+            "moldau: the broker does not report super.users and allow.everyone.if.no.acl.found, so they may allow more "
+            "than is shown here");
     const AuthorizerSettings settings = known.value_or(AuthorizerSettings());
     if (asked.accesses.front().host == "*" &&
         std::ranges::any_of(*acls, [](const Acl& acl) { return acl.host != "*"; }))
-        context.note("moldau: ACLs for certain hosts count only with --host ADDRESS");
+        context.note("moldau: ACLs for specific hosts are considered only with --host ADDRESS");
     const auto is_of_group = [](const Acl& acl) { return acl.principal.starts_with("Group:"); };
     if (asked.groups.empty() && !is_of_group(asked.accesses.front()) && std::ranges::any_of(*acls, is_of_group))
-        context.note("moldau: ACLs for the groups in a token count only with --member-of NAME");
+        context.note("moldau: ACLs for the groups in a token are considered only with --member-of NAME");
 
     ExitCode code = ExitCode::ok;
     for (const Acl& access : asked.accesses) {
@@ -120,8 +121,9 @@ CommandTask run_command(const Context& context, const AclExplain& asked) {
         const bool is_allowed = is_super || verdict.is_allowed(settings.allows_unprotected);
         const std::string reason = is_super                 ? "it is in super.users"
                                    : verdict.acl != nullptr ? verdict.acl->to_string()
-                                   : is_allowed ? "the resource has no ACL, and allow.everyone.if.no.acl.found is true"
-                                                : "no ACL allows it; 'moldau acl grant' with the same arguments does";
+                                   : is_allowed
+                                       ? "the resource has no ACL, and allow.everyone.if.no.acl.found is true"
+                                       : "no ACL allows it; 'moldau acl grant' with the same arguments adds one";
         context.print(visible(fmt::format("{} {} {} {} '{}': {}\n", access.principal, is_allowed ? "may" : "may not",
                                           name_of(access.operation), name_of(access.resource), access.name, reason)));
         if (!is_allowed) code = ExitCode::denied;

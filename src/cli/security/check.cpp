@@ -50,7 +50,8 @@ runtime::Task<Outcome<>> check_endpoint(const Context& context, const ClientSecu
     if (own.tls) {
         passed("TLS", fmt::format("the server is {}", (*client)->peer_subject().value_or("")));
         if (const auto certificate = own.tls->certificate())
-            passed("TLS", fmt::format("this client is User:{} before ssl.principal.mapping.rules, until {}",
+            passed("TLS", fmt::format("this client is User:{} before ssl.principal.mapping.rules apply; its "
+                                      "certificate is valid until {}",
                                       certificate->subject, utc(certificate->expires_at)));
     }
     if (own.settings.login) {

@@ -59,7 +59,7 @@ Result<NewCluster> plan_cluster(const SecurityInit& asked, runtime::Random& rand
         const std::string host = address ? address->to_string() : std::string(trimmed(written));
         if (!address && (host.empty() || host.find_first_not_of(of_names) != std::string::npos))
             return fail(Errc::invalid,
-                        fmt::format("--hosts: '{}' is no host name or address; --port sets the port", host));
+                        fmt::format("--hosts: '{}' is not a host name or address; --port sets the port", host));
         if (nodes_on[host] > 0 && !(asked.node_directory + asked.log_directory).empty())
             return fail(Errc::invalid, fmt::format("--hosts: nodes on {} would share --node-dir or --log-dir", host));
         const std::size_t id = cluster.nodes.size() + 1;
@@ -127,7 +127,7 @@ std::string server_file(const SecurityInit& asked, const NewCluster& cluster, co
     add("ssl.truststore.type", "PEM");
     add("ssl.truststore.location", join_path(node.directory, "ca.pem"));
 
-    text += "\n# Nodes and the administrator log in by PLAIN. 'moldau user create' adds users of SCRAM.\n";
+    text += "\n# Nodes and the administrator log in by PLAIN. 'moldau user create' adds SCRAM users.\n";
     add("sasl.enabled.mechanisms", "SCRAM-SHA-512,SCRAM-SHA-256,PLAIN");
     add("sasl.mechanism.inter.broker.protocol", "PLAIN");
     add("sasl.mechanism.controller.protocol", "PLAIN");

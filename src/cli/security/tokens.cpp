@@ -26,7 +26,9 @@ Failure token_failure(protocol::ErrorCode error, const std::string& subject) {
     if (error == delegation_token_auth_disabled)
         return {FailureKind::other, "delegation tokens are off; all nodes need the same delegation.token.secret.key"};
     if (error == delegation_token_request_not_allowed)
-        return {FailureKind::denied, "tokens are managed only after a login by a password, a certificate or the like"};
+        return {FailureKind::denied,
+                "to manage tokens, log in with a password, a certificate or the like; an anonymous connection or a "
+                "token is not enough"};
     if (error == delegation_token_owner_mismatch)
         return {FailureKind::denied,
                 fmt::format("{} is another user's; expiring it needs Alter on the cluster", subject)};

@@ -67,17 +67,17 @@ Outcome<FormatLevels> choose_levels(std::string_view release,
         if (range == nullptr) return failed(FailureKind::invalid, fmt::format("--feature: there is no '{}'", name));
         if ((level < range->min_version || level > range->max_version) && level != 0)
             return failed(FailureKind::invalid,
-                          fmt::format("--feature {}={}: level{} here so far", name, level,
+                          fmt::format("--feature {}={}: this version supports only level{}", name, level,
                                       range->max_version == range->min_version
-                                          ? fmt::format(" {} alone works", range->min_version)
-                                          : fmt::format("s {} to {} work", range->min_version, range->max_version)));
+                                          ? fmt::format(" {}", range->min_version)
+                                          : fmt::format("s {} to {}", range->min_version, range->max_version)));
         if (name == metadata::metadata_version_feature) {
             if (!release.empty())
                 return failed(FailureKind::invalid,
                               "--release-version and --feature metadata.version exclude each other");
             if (level < range->min_version)
-                return failed(FailureKind::invalid,
-                              fmt::format("--feature: {} begins at {}", name, range->min_version));
+                return failed(FailureKind::invalid, fmt::format("--feature: the lowest supported level of {} is {}",
+                                                                name, range->min_version));
             levels.metadata_version = level;
         }
     }

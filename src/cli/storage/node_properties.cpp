@@ -7,12 +7,12 @@
 #include <fmt/ranges.h>
 
 #include <moldau/config/config_def.h>
-#include <moldau/metadata/configs.h>
 #include <moldau/config/directory_path.h>
 #include <moldau/config/listeners.h>
 #include <moldau/config/properties.h>
-#include <moldau/metadata/single_node.h>
 #include <moldau/config/supported.h>
+#include <moldau/metadata/configs.h>
+#include <moldau/metadata/single_node.h>
 #include <moldau/runtime/endpoint_text.h>
 
 namespace moldau::cli {
@@ -91,7 +91,7 @@ Outcome<NodeProperties> read_node_properties(std::string_view text, const Surrou
     if (!node.is_broker && !node.is_controller)
         return failed(FailureKind::other, metadata::advice_on_missing_roles(*file));
     if (!file->contains("node.id"))
-        return failed(FailureKind::other, "node.id is missing: a number of each node's own");
+        return failed(FailureKind::other, "node.id is missing: give each node a unique number");
     node.node_id = NodeId(static_cast<std::int32_t>(metadata::parse_integer(property_of(*file, "node.id"))));
     node.has_static_voters = !list_of(*file, "controller.quorum.voters").empty();
     node.has_other_nodes = metadata::expects_other_nodes(*file);

@@ -4,6 +4,7 @@
 
 #include <fmt/ranges.h>
 
+#include <moldau/base/plural.h>
 #include <moldau/metadata/feature_levels.h>
 #include <moldau/metadata/mirrors.h>
 #include <moldau/metadata/tiered_topics.h>
@@ -110,14 +111,16 @@ class Check {
         for (const std::string& failure : start.failures) require(failure);
         for (std::size_t i = 0; i < std::min(start.offline.size(), max_listed); ++i) require(start.offline[i]);
         if (start.offline.size() > max_listed)
-            require(fmt::format("{} more partitions are offline", start.offline.size() - max_listed));
+            require(fmt::format(
+                "{} offline", counted(start.offline.size() - max_listed, "more partition is", "more partitions are")));
         result_.has_only_offline_partitions = start.failures.empty() && !start.offline.empty();
         if (start.opened_replicas + start.offline.size() > 0)
-            find("replicas", fmt::format("{} open, {} are offline", start.opened_replicas, start.offline.size()));
+            find("replicas", fmt::format("{} open, {} offline", start.opened_replicas, start.offline.size()));
         if (start.lost_replicas > 0)
-            find("lost replicas", fmt::format("{} were in a directory that is missing from log.dirs; they are copied "
-                                              "from their leaders",
-                                              start.lost_replicas));
+            find("lost replicas",
+                 fmt::format(
+                     "{} in a directory that is missing from log.dirs; such replicas are copied from their leaders",
+                     start.lost_replicas));
     }
 
     void check_further(const std::string& directory, const storage::MetaProperties& first) {
@@ -174,15 +177,16 @@ class Check {
         for (const auto& [id, topic] : image.topics_by_id) partitions += topic->partitions.size();
         std::string topics = "none";
         if (!stored.has_run) topics += ", since no broker has run on it";
-        if (partitions > 0) topics = fmt::format("{} with {} partitions", image.topics_by_id.size(), partitions);
+        if (partitions > 0)
+            topics = fmt::format("{} with {}", image.topics_by_id.size(), counted(partitions, "partition"));
         find("topics", topics);
         if (!image.acls.empty())
             find("ACLs", fmt::format("{}, which are enforced if authorizer.class.name is set", image.acls.size()));
         const auto is_read_only = [](const auto& each) { return metadata::is_read_only(each.second.state); };
         if (const auto copies = std::ranges::count_if(metadata::mirror_topics_of(image), is_read_only); copies > 0)
-            find("mirrors", fmt::format("{} topics are read-only: promote them before Apache Kafka or an older Moldau "
-                                        "opens the directory",
-                                        copies));
+            find("mirrors", fmt::format("{} read-only: promote all mirrored topics before Apache Kafka or an older "
+                                        "Moldau opens the directory",
+                                        counted(copies, "topic is", "topics are")));
         check_features(stored, directory, cluster_id);
         if (const auto checked = metadata::check_tiered_replicas(image, node_.node_id, node_.file); !checked)
             require(checked.error().message);

@@ -15,11 +15,11 @@ std::string report_of(const Readiness& readiness, const std::string& config) {
     std::string text;
     for (const std::string& line : readiness.found) text += line + "\n";
     if (readiness.steps.empty())
-        return text + fmt::format("\nThis version opens it: moldau broker --config {}\n", config);
+        return text + fmt::format("\nThis version can start on this data: moldau broker --config {}\n", config);
     text += readiness.has_only_offline_partitions
                 ? "\nThis version starts without these partitions. Damaged ones are copied from replicas that are in "
                   "sync. Without such a replica, run 'moldau storage repair':\n"
-                : "\nThis version does not open it yet. To do first:\n";
+                : "\nThis version cannot start on this data yet. Do this first:\n";
     for (std::size_t i = 0; i < readiness.steps.size(); ++i) {
         text += fmt::format("{}. {}\n", i + 1, readiness.steps[i].reason);
         for (const std::string& command : readiness.steps[i].commands) text += fmt::format("     {}\n", command);

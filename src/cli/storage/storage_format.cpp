@@ -3,13 +3,13 @@
 #include <moldau/posix/private_files.h>
 #include <moldau/raft/format.h>
 
-#include "storage/storage.h"
 #include "security/commands.h"
 #include "storage/format_levels.h"
 #include "storage/initial_voters.h"
 #include "storage/log_directories.h"
 #include "storage/node_properties.h"
 #include "storage/readiness.h"
+#include "storage/storage.h"
 
 namespace moldau::cli {
 
@@ -57,9 +57,9 @@ Outcome<> check_kraft_version(const StorageFormat& asked, const NodeProperties& 
                           "--feature kraft.version=0 needs controller.quorum.voters; leave it out for a "
                           "quorum that can change");
         if (level > 0 && node.has_static_voters)
-            return failed(FailureKind::invalid, fmt::format("--feature kraft.version={} cannot be with "
-                                                            "controller.quorum.voters",
-                                                            level));
+            return failed(
+                FailureKind::invalid,
+                fmt::format("--feature kraft.version={} cannot be combined with controller.quorum.voters", level));
     }
     return {};
 }
@@ -75,8 +75,8 @@ Outcome<std::vector<std::string>> choose_directories(const std::vector<LogDirect
         if (!directory.meta && directory.holds_metadata_log)
             return failed(FailureKind::exists,
                           fmt::format("{} holds a metadata log, but no meta.properties: a node has run on it, and "
-                                      "formatting would part it from its cluster. Bring meta.properties back; to begin "
-                                      "anew, remove the directory first.",
+                                      "formatting would separate it from its cluster. Restore meta.properties, or "
+                                      "remove the directory to start from scratch.",
                                       directory.path));
         if (!directory.meta) {
             chosen.push_back(directory.path);
@@ -97,10 +97,10 @@ Outcome<std::vector<std::string>> choose_directories(const std::vector<LogDirect
         if (cluster != asked.cluster_id)
             return failed(
                 FailureKind::other,
-                fmt::format("Invalid cluster.id in: {}/meta.properties. Expected {}, but read {}. The "
-                            "directory is formatted: 'moldau broker --config {}' starts on it; to begin anew, "
-                            "remove it first.",
-                            directory.path, asked.cluster_id, cluster, asked.config));
+                fmt::format(
+                    "Invalid cluster.id in: {}/meta.properties. Expected {}, but read {}. The directory is formatted: "
+                    "'moldau broker --config {}' starts on it; to start from scratch, remove it first.",
+                    directory.path, asked.cluster_id, cluster, asked.config));
         if (!asked.ignore_formatted)
             return failed(FailureKind::exists,
                           fmt::format("Log directory {} is already formatted. Use --ignore-formatted to ignore this "

@@ -90,8 +90,8 @@ class NodeRepair {
         const std::string label = storage::partition_directory_name(options.name);
         if (damage.drops_segments)
             notes_.push_back(fmt::format(
-                "{} has a gap at offset {}, after its last checkpoint, as a power cut leaves it. The start removes the "
-                "later segments. If a file was lost instead, copy the directory first.",
+                "{} has a gap at offset {}, after its last checkpoint, which is typical after a power cut. The next "
+                "start of the node removes the later segments. If a file was lost instead, copy the directory first.",
                 label, damage.end));
         if (damage.is_empty()) return {};
         ++damaged_;
@@ -99,10 +99,11 @@ class NodeRepair {
         others.insert(others.end(), partition.elr.begin(), partition.elr.end());
         std::erase(others, node_.node_id);
         if (!others.empty() && !asked_.ignores_replicas) {
-            notes_.push_back(fmt::format(
-                "{} loses nothing if the replica on broker {} is intact, which this command shows there. After the "
-                "start, the node copies it again. If those replicas are lost or damaged too, add --ignore-replicas.",
-                label, fmt::join(others, " or ")));
+            notes_.push_back(
+                fmt::format("{} loses nothing if the replica on broker {} is intact; run this command on that broker "
+                            "to check. After its start, this node copies the partition again. If those replicas are "
+                            "lost or damaged too, add --ignore-replicas.",
+                            label, fmt::join(others, " or ")));
             return asked_.executes ? storage::mark_log_incomplete(options) : Result<>();
         }
         add_losses(label, damage);
@@ -116,10 +117,10 @@ class NodeRepair {
         if (!others.empty() && !asked_.ignores_replicas)
             return fail(
                 Errc::invalid,
-                fmt::format("broker {} was not in sync when this node stopped, but may have these offsets. Copy "
-                            "its segment here if 'moldau log dump' shows the same range. To give them up, add "
-                            "--ignore-replicas",
-                            fmt::join(others, " or ")));
+                fmt::format(
+                    "broker {} was not in sync when this node stopped, but may have these offsets. Copy its segment "
+                    "here if 'moldau log dump' shows the same range. To accept their loss, add --ignore-replicas",
+                    fmt::join(others, " or ")));
         if (!asked_.executes) return {};
         MOLDAU_CHECK(storage::repair_log(options, damage));
         MOLDAU_TRY(left, storage::find_log_damage(options));

@@ -68,9 +68,8 @@ runtime::Task<Outcome<ExitCode>> run_rule_command(const Context& context, const 
     for (const auto& [part, value] : asked.parts)
         if (part.starts_with("config.confluent.") && part.ends_with(".validation") && value == "true")
             context.note(
-                "moldau: a dead-letter topic cannot be checked, and so cannot be created under this rule. Exempt it by "
-                "a "
-                "rule with a longer --prefix and --config {}=false",
+                "moldau: a dead-letter topic cannot have schema validation, so it cannot be created under this rule. "
+                "To exempt it, add a rule with a longer --prefix and --config {}=false",
                 part.substr(metadata::rule_part::config.size()));
     rules[asked.name] = asked.parts;
     CLI_CO_TRY(broken, co_await find_broken_rules(context.session, rules));

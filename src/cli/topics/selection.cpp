@@ -20,7 +20,7 @@ std::unexpected<Failure> no_topic_matches(const std::string& pattern) {
     return failed(FailureKind::not_found,
                   fmt::format("no topic matches '{}'; {}", pattern,
                               regex ? fmt::format("patterns are regular expressions, so did you mean '{}'?", *regex)
-                                    : "'moldau topic list' shows what there is"));
+                                    : "'moldau topic list' lists the topics"));
 }
 
 /// Fails if the pattern looks like a glob, and would select other topics as one.

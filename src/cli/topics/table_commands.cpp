@@ -45,7 +45,7 @@ std::string table_description(const client::TableStatus& status) {
     add("State", report.reason.empty() ? report.state : report.state + ": " + report.reason);
     if (report.writer != no_node) add("Writer", fmt::format("broker {}, as of {}", report.writer, utc(report.time)));
     if (report.lacks_partition_column)
-        add("Partitions", "as before; no timestamp has the name in moldau.table.partitioning");
+        add("Partitions", "unchanged; moldau.table.partitioning names no timestamp column of the table");
     add("Lag", lag_text(status));
     add("Bad records", fmt::to_string(report.bad_records));
     add("Last bad one", report.last_bad_record);

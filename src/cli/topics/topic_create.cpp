@@ -1,4 +1,5 @@
 #include <moldau/base/json.h>
+#include <moldau/base/plural.h>
 #include <moldau/client/admin/topics.h>
 
 #include "../commands.h"
@@ -37,9 +38,9 @@ CommandTask run_command(const Context& context, const TopicCreate& asked) {
         } else if (existed) {
             context.print(fmt::format("Topic {} exists already.\n", topic.name));
         } else {
-            context.print(fmt::format("{} topic {}: {} partition{}, replication factor {}.\n",
-                                      asked.dry_run ? "Would create" : "Created", topic.name, topic.partitions,
-                                      topic.partitions == 1 ? "" : "s", topic.replicas));
+            context.print(fmt::format("{} topic {}: {}, replication factor {}.\n",
+                                      asked.dry_run ? "Would create" : "Created", topic.name,
+                                      counted(topic.partitions, "partition"), topic.replicas));
         }
     }
     if (context.json()) context.print(json.end_array().take() + "\n");

@@ -18,9 +18,9 @@ runtime::Task<Outcome<>> check_that_none_is_internal(Session& session, std::vect
     CLI_CO_CHECK(co_await session.refresh(names));
     for (const std::string& name : names)
         if (const TopicInfo* topic = session.topic(name); topic != nullptr && topic->internal)
-            co_return failed(FailureKind::other, fmt::format("topic '{}' is kept by the cluster for itself; --internal "
-                                                             "deletes it all the same",
-                                                             name));
+            co_return failed(
+                FailureKind::other,
+                fmt::format("topic '{}' is an internal topic of the cluster; --internal deletes it anyway", name));
     co_return Outcome<>();
 }
 

@@ -101,10 +101,11 @@ Result<TopicMatcher> matcher_of(const std::string& topic) {
         if (const auto regex = regex_of_glob(topic))
             return fail(Errc::invalid,
                         fmt::format("'{}' is not a regular expression; did you mean '{}'?", topic, *regex));
-        return fail(Errc::invalid,
-                    fmt::format("'{}' is not a regular expression; 'logs-.*' is one, for all topics that "
-                                "begin with logs-",
-                                topic));
+        return fail(
+            Errc::invalid,
+            fmt::format(
+                "'{}' is not a regular expression; for example, 'logs-.*' matches all topics that begin with logs-",
+                topic));
     }
 }
 

@@ -176,7 +176,7 @@ CommandTask run_command(const Context& context, const TopicSizes& asked) {
     }
     const auto is_unknown = [&replicas](const TopicPartition& each) { return !replicas.contains(each); };
     if (const auto unknown = std::ranges::count_if(*partitions, is_unknown); unknown > 0 && asked.brokers.empty())
-        context.note("moldau: the sizes lack {}, because no broker with a replica has reported",
+        context.note("moldau: the sizes do not include {}, because no broker with a replica has reported",
                      counted(unknown, "partition"));
     if (partitions->empty()) context.note("moldau: there are no topics");
     const RemoteOverview remote = co_await fetch_remote_logs(context.session);

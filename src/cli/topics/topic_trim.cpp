@@ -1,4 +1,5 @@
 #include <moldau/base/json.h>
+#include <moldau/base/plural.h>
 #include <moldau/client/admin/delete_records.h>
 #include <moldau/client/admin/log_offsets.h>
 #include <moldau/client/admin/protection.h>
@@ -40,7 +41,8 @@ Task<Outcome<FilePlan>> read_plan(const Context& context, std::string path) {
     CLI_CO_TRY(file, co_await read_offset_file(context.world, path));
     FilePlan plan{offsets_of(file, ""), {}};
     if (plan.offsets.empty() || file.size() > 1)
-        co_return failed(FailureKind::other, fmt::format("{} must have rows of topic,partition,offset alone", path));
+        co_return failed(FailureKind::other,
+                         fmt::format("{} must contain only rows of the form topic,partition,offset", path));
     for (const auto& [partition, offset] : plan.offsets)
         plan.filters.push_back({partition.topic, {{partition.partition, std::int64_t{partition.partition} + 1}}});
     co_return plan;
@@ -63,7 +65,9 @@ Task<Outcome<std::vector<TrimStep>>> find_steps(const Context& context, const To
         const Timestamp time = resolve_and_print(context, asked.target.time);
         // Most likely a typing error, which would delete everything.
         if (time > context.world.shard.clock().wall_time())
-            co_return failed(FailureKind::other, "this time is in the future: no record is older than it for certain");
+            co_return failed(
+                FailureKind::other,
+                "this time is in the future, so the trim could delete all records; choose a time in the past");
         CLI_CO_TRY(found, co_await log_offsets(session, partitions, time, outage));
         at_time = std::move(found);
     }
@@ -108,11 +112,12 @@ void print_steps(const Context& context, const std::vector<TrimStep>& steps, boo
     }
     Json json;
     json.begin_object().field("executed", executed).key("partitions").json(list.json()).end_object();
-    const std::string count = fmt::format("{} record{}", records, records == 1 ? "" : "s");
+    const std::string count = counted(records, "record");
     context.print(context.json()
                       ? json.take() + "\n"
-                      : list.table() + (executed ? fmt::format("\nDeleted up to {}.\n", count)
-                                                 : fmt::format("\nWould delete up to {}; --execute does.\n", count)));
+                      : list.table() +
+                            (executed ? fmt::format("\nDeleted up to {}.\n", count)
+                                      : fmt::format("\nWould delete up to {}; add --execute to do it.\n", count)));
 }
 
 }  // namespace

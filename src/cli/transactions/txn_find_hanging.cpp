@@ -27,7 +27,7 @@ Task<Outcome<TopicPartitionSet>> partitions_to_search(const Context& context, co
     });
     if (partitions.empty() && !asked.partitions.empty())
         co_return failed(FailureKind::not_found, fmt::format("no topic has partition {}{}", joined(asked.partitions),
-                                                             asked.broker ? " there" : ""));
+                                                             asked.broker ? " on that broker" : ""));
     co_return partitions;
 }
 

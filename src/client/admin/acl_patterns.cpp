@@ -53,7 +53,8 @@ std::optional<std::string> name_warning(const metadata::Acl& acl) {
 
 Result<> check_acl_host(const std::string& host) {
     if (host == "*" || IpRange::parse(host)) return {};
-    return fail(Errc::invalid, fmt::format("'{}' is no address or range; names do not match", host));
+    return fail(Errc::invalid,
+                fmt::format("'{}' is not an IP address or range; an ACL never matches a host name", host));
 }
 
 bool names_impossible_topic(const metadata::Acl& acl) {

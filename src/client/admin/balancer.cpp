@@ -20,7 +20,7 @@ Task<Outcome<>> set_balancer_flag(Session& session, std::string key, bool value)
 
 Task<Outcome<BalancerStatus>> fetch_balancer_status(Session& session) {
     CLI_CO_CHECK(co_await session.refresh(std::vector<std::string>()));
-    Failure failure{FailureKind::other, "no broker is in charge of the balance right now", true};
+    Failure failure{FailureKind::other, "no broker runs the balancer right now", true};
     const auto brokers = session.cluster().brokers;
     const protocol::DescribeBalanceRequest request;
     for (const auto& [id, broker] : brokers) {

@@ -41,7 +41,7 @@ Task<Outcome<ConnectedClients>> fetch_clients(Session& session) {
     CLI_CO_CHECK(co_await session.refresh(std::vector<std::string>()));
     if (!session.offers(protocol::DescribeClientsRequest::api_key))
         co_return failed(FailureKind::other,
-                         "the bootstrap node runs Apache Kafka or an older Moldau, which list no clients");
+                         "the bootstrap node runs Apache Kafka or an older Moldau, which cannot list clients");
     ClientsByKey clients;
     std::vector<NodeId> brokers;
     std::vector<Task<Outcome<>>> calls;

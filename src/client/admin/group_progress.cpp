@@ -96,9 +96,10 @@ Task<Outcome<PartitionErrors>> set_group_offsets(GroupClient& groups, std::strin
     for (const auto& [partition, error] : errors)
         if (error == ErrorCode::unknown_member_id || error == ErrorCode::rebalance_in_progress ||
             error == ErrorCode::illegal_generation)
-            co_return failed(FailureKind::other, fmt::format("group '{}' has got members meanwhile, and nothing was "
-                                                             "reset: stop its members first",
-                                                             group));
+            co_return failed(
+                FailureKind::other,
+                fmt::format("group '{}' has gained members meanwhile, so nothing was reset: stop its members first",
+                            group));
     co_return errors;
 }
 

@@ -26,20 +26,20 @@ std::optional<std::pair<std::string, std::string>> sentences_of_topic(const Foun
     const std::string_view topic = cause.topic.view();
     if (cause.kind == "missed")
         return std::pair(
-            fmt::format("The group has missed up to {} of topic {}: retention or a trim has deleted them from {} on.",
+            fmt::format("The group has missed up to {} of topic {}: retention or a trim has deleted them before the "
+                        "group committed them, starting at {}.",
                         counted(cause.missed_offsets, "record"), topic, place),
-            "With auto.offset.reset=latest a consumer also skips the remaining records. To read them, stop the group "
-            "and run 'moldau group reset-offsets' with --to-earliest. Only a backup has the deleted ones.");
+            "With auto.offset.reset=latest, a consumer also skips the records that still exist. To read them, stop the "
+            "group and run 'moldau group reset-offsets' with --to-earliest. Only a backup has the deleted ones.");
     if (cause.kind == "beyond-end")
-        return std::pair(
-            fmt::format(
-                "The group has committed {}, but the log ends at {}. A consumer that starts now resets its "
-                "offset by auto.offset.reset. If the log reaches that offset first, it skips the records up to it.",
-                place, cause.log_end),
-            "Stop the group, and choose its offset with 'moldau group reset-offsets'.");
+        return std::pair(fmt::format("The group has committed {}, but the log ends at {}. A consumer that starts now "
+                                     "resets its offset according to auto.offset.reset. If the log grows to the "
+                                     "committed offset before a consumer starts, the group skips the records up to it.",
+                                     place, cause.log_end),
+                         "Stop the group, and choose its offset with 'moldau group reset-offsets'.");
     if (cause.kind == "no-reader")
         return std::pair(
-            fmt::format("No member reads topic {}, and {} has waited for {}.", topic, place,
+            fmt::format("No member reads topic {}, and the record at {} has waited for {}.", topic, place,
                         time_span_text(cause.duration_ms)),
             fmt::format("Start its consumer. If the group no longer needs the topic, run 'moldau group delete-offsets "
                         "GROUP --topic {}'.",
@@ -65,29 +65,29 @@ std::pair<std::string, std::string> sentences_of(const FoundCause& cause, const 
                         place, time, cause.is_silent ? " Its member has stopped fetching." : ""),
             "Check again after its next commits. If there are none, read the consumer's log."};
     if (cause.kind == "stuck")
-        return {
-            fmt::format("The member {} has stood at {} for {}.{}", client, place, time, evidence_of(cause)),
-            fmt::format("Read its log: it may fail on that record, which 'moldau consume {} --partition {} --offset {} "
-                        "--max-count 1' prints.",
-                        cause.topic.view(), cause.partition_index, cause.offset)};
+        return {fmt::format("The member {} has been stuck at {} for {}.{}", client, place, time, evidence_of(cause)),
+                fmt::format("Read the consumer's log, because it may be failing on that record. 'moldau consume {} "
+                            "--partition {} --offset {} --max-count 1' prints the record.",
+                            cause.topic.view(), cause.partition_index, cause.offset)};
     if (cause.kind == "no-commit")
         return {fmt::format("The member {} has read from {} for {}, and has committed nothing.", client, place, time),
-                "That is right if it keeps its offsets elsewhere. Otherwise read its log."};
+                "That is normal if the consumer stores its offsets outside Kafka. Otherwise read the consumer's log."};
     if (cause.kind == "no-member")
-        return {fmt::format("The group has no member, and {} has waited for {}.", place, time),
-                "Start a consumer, or check the one that assigns its partitions itself. 'moldau group delete' removes "
-                "a group that is no longer needed."};
+        return {fmt::format("The group has no member, and the record at {} has waited for {}.", place, time),
+                "Start a consumer. If the group's consumer assigns its partitions itself, check that it is running. "
+                "'moldau group delete' removes a group that is no longer needed."};
     if (cause.kind == "quota")
-        return {fmt::format("A quota throttles the member {}, and {} has waited for {}.", client, place, time),
+        return {fmt::format("A quota throttles the member {}, and the record at {} has waited for {}.", client, place,
+                            time),
                 "'moldau quota list' shows the quotas, and 'moldau quota set' raises one."};
     if (cause.kind == "retention")
-        return {fmt::format("Retention deletes {} {}, before the group reaches it.", place,
+        return {fmt::format("Retention will delete {} {}, before the group reaches it.", place,
                             cause.duration_ms > 0 ? "in about " + time : "at its next check"),
                 fmt::format("Raise retention.ms or retention.bytes with 'moldau topic alter {}', or add consumers.",
                             cause.topic.view())};
     if (cause.kind == "rebalances" && cause.departures > 0)
-        return {fmt::format("Members have caused {} rebalances within {}, last {} ({}).", cause.departures, time,
-                            client, as_utf8(cause.reason.view())),
+        return {fmt::format("Members have caused {} within {}. The last one was caused by the member {} ({}).",
+                            counted(cause.departures, "rebalance"), time, client, as_utf8(cause.reason.view())),
                 "Read that member's log. If it is slow, raise max.poll.interval.ms or lower max.poll.records."};
     if (cause.kind == "rebalances")
         return {fmt::format("A rebalance has waited {} for the member {}.", time, client),
@@ -103,8 +103,9 @@ std::pair<std::string, std::string> sentences_of(const FoundCause& cause, const 
                 "one that "
                 "no coordinator knows."};
     }
-    return {fmt::format("The broker names the cause '{}' at {}.", cause.kind.view(), place),
-            "Use the broker's version of this program."};
+    return {fmt::format("The broker reports the cause '{}' at {}, which this version of moldau does not know.",
+                        cause.kind.view(), place),
+            "Run this command with the same version of moldau as the broker."};
 }
 
 Task<std::map<std::string, LagReport>> request_lag_reports(Session& session, NodeId coordinator,

@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include <moldau/base/plural.h>
 #include <moldau/client/admin/mirror_comparison.h>
 
 #include "mirror_steps.h"
@@ -38,7 +39,8 @@ std::optional<MirrorDifference> compare_partition(const std::string& topic, std:
         return found(log_differences::lag, "lacks an unknown number of records: " + reason_not_copying(*partition));
     if (source_end == no_offset) return found(log_differences::lag, "has no leader at the source");
     const std::int64_t behind = source_end.value_or(partition->source_end) - partition->high_watermark;
-    if (behind > 0) return found(log_differences::lag, fmt::format("is {} records behind the source", behind));
+    if (behind > 0)
+        return found(log_differences::lag, fmt::format("is {} behind the source", counted(behind, "record")));
     return std::nullopt;
 }
 
@@ -47,7 +49,7 @@ std::vector<MirrorDifference> compare_ends(const std::string& name, const Mirror
                                            const SourceInfo* source) {
     if (!is_copy(topic.state)) return {};
     if (topic.state == MirrorState::paused)
-        return {difference_of(round_problems::paused, name, "it is paused, so its groups and settings do not follow")};
+        return {difference_of(round_problems::paused, name, "it is paused, so its groups and settings are not copied")};
     if (topic.state != MirrorState::mirroring)
         return {difference_of(log_differences::lag, name, "it is being restored")};
     const std::vector<Offset>* ends = nullptr;

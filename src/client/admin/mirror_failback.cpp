@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <moldau/base/plural.h>
 #include <moldau/client/admin/mirror_comparison.h>
 #include <moldau/metadata/mirrors.h>
 
@@ -151,8 +152,8 @@ class MirrorRestore {
         CLI_CO_CHECK(co_await repeat_mirror_step(
             renewal, [&](const MirrorOverview& overview) { return renew_once(renewal, before, overview, saved); }));
         copied_again_.insert(renewal.topics.begin(), renewal.topics.end());
-        co_return fmt::format("{} topics are being copied again, such as '{}'", renewal.topics.size(),
-                              renewal.topics.front());
+        co_return fmt::format("{} being copied again, such as '{}'",
+                              counted(renewal.topics.size(), "topic is", "topics are"), renewal.topics.front());
     }
 
     static MirrorStep renew_once(const MirrorOperation& renewal, const MirrorOverview& before,

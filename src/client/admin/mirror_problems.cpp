@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include <moldau/base/plural.h>
 #include <moldau/client/admin/mirror_problems.h>
 
 namespace moldau::client {
@@ -45,9 +46,9 @@ void add_copy_problems(const MirrorOverview& overview, const std::string& mirror
     };
     report(diverged, "mirror-diverged", "have diverged",
            fmt::format("'moldau mirror restore {}' shows the records that it would save and remove.", mirror));
-    report(
-        stopped, "mirror-stopped", "have stopped",
-        "They keep their records, and go on once the cause is gone. Otherwise fail over, or delete the topics here.");
+    report(stopped, "mirror-stopped", "have stopped",
+           "They keep their records, and continue once the cause is removed. If you cannot remove it, fail over, or "
+           "delete the topics here.");
     report(lagging, "mirror-lag", "are more than a minute behind the source",
            fmt::format("They catch up by themselves. If the source is lost, run 'moldau mirror failover {}'.", mirror));
 }
@@ -57,11 +58,10 @@ std::string remedy_for_rounds(const MirrorOverview& overview, const std::string&
         return each.second.mirror == mirror && is_copy(each.second.state);
     });
     return fmt::format(
-        "'moldau mirror describe {0}' lists them. {1}, keep the mirror and go back later "
-        "(docs/operating/mirroring.md). After a "
-        "move, run 'moldau mirror delete {0}'.",
+        "'moldau mirror describe {0}' lists the problems. {1}, keep the mirror so that you can fail back later "
+        "(docs/operating/mirroring.md). If you have left the source for good, run 'moldau mirror delete {0}'.",
         mirror,
-        has_copy ? fmt::format("If the source is lost, run 'moldau mirror failover {}'", mirror)
+        has_copy ? fmt::format("If the source is lost, run 'moldau mirror failover {}'. After a failover", mirror)
                  : "This cluster has no read-only topic of the mirror. After a failover");
 }
 
@@ -77,7 +77,7 @@ std::vector<Problem> find_mirror_problems(const MirrorOverview& overview) {
                 {.kind = "mirror-sync",
                  .message = fmt::format("Mirror '{}': {}{}.", name,
                                         std::ranges::find_if(mirror.problems, &RoundProblem::needs_operator)->to_text(),
-                                        count > 1 ? fmt::format("; {} more problems", count - 1) : ""),
+                                        count > 1 ? fmt::format("; {}", counted(count - 1, "more problem")) : ""),
                  .remedy = remedy_for_rounds(overview, name)});
         const auto is_frozen = [&name](const auto& each) {
             return each.second.mirror == name && each.second.state == metadata::MirrorState::frozen;
@@ -85,8 +85,9 @@ std::vector<Problem> find_mirror_problems(const MirrorOverview& overview) {
         if (const auto frozen = std::ranges::find_if(overview.topics, is_frozen); frozen != overview.topics.end())
             problems.push_back(
                 {.kind = "mirror-frozen",
-                 .message = fmt::format("A switch has frozen {} topics, such as '{}', so nobody can write to them.",
-                                        std::ranges::count_if(overview.topics, is_frozen), frozen->first),
+                 .message =
+                     fmt::format("A switch has frozen {}, such as '{}'. Nobody can write to a frozen topic.",
+                                 counted(std::ranges::count_if(overview.topics, is_frozen), "topic"), frozen->first),
                  .remedy = "Repeat 'moldau mirror switch' on the other cluster, or cancel it with --cancel. If that "
                            "cluster is lost, run 'moldau mirror failover' here."});
     }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <moldau/base/plural.h>
 #include <moldau/client/admin/mirror_comparison.h>
 
 #include "mirror_steps.h"
@@ -39,7 +40,7 @@ MirrorOperation with_mirror_topics(MirrorOperation operation, const MirrorOvervi
 std::string reason_not_caught_up(const MirrorPartition& partition) {
     if (std::string reason = reason_not_copying(partition); !reason.empty()) return reason;
     if (const std::int64_t lag = partition.lag_records().value_or(0); lag > 0)
-        return fmt::format("it is {} records behind the source", lag);
+        return fmt::format("it is {} behind the source", counted(lag, "record"));
     return reason_not_settled(partition);
 }
 
@@ -51,7 +52,7 @@ MirrorStep compare_with_source_ends(const MirrorOperation& operation, const Mirr
         const std::vector<Offset>& ends = source.topics[name].log_ends;
         if (ends.size() != topic.partitions.size()) {
             CLI_CO_CHECK(co_await synchronize_mirror(operation.session, operation.mirror));
-            co_return fmt::format("topic '{}' has {} partitions at the source", name, ends.size());
+            co_return fmt::format("topic '{}' has {} at the source", name, counted(ends.size(), "partition"));
         }
         for (std::int32_t index = 0; std::cmp_less(index, ends.size()); ++index) {
             const Offset end = ends[static_cast<std::size_t>(index)];

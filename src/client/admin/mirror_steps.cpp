@@ -1,5 +1,6 @@
 #include "mirror_steps.h"
 
+#include <moldau/base/plural.h>
 #include <moldau/metadata/mirrors.h>
 #include <moldau/runtime/backoff.h>
 
@@ -75,7 +76,7 @@ MirrorStep change_mirror_states(const MirrorOperation& operation, const MirrorOv
     }
     CLI_CO_TRY(failures, co_await change_mirror_topics(operation.session, std::move(changes)));
     for (const auto& [name, failure] : failures) co_return std::unexpected(failure);
-    co_return changing == 0 ? "" : fmt::format("the state of {} topics is changing", changing);
+    co_return changing == 0 ? "" : fmt::format("the state of {} is changing", counted(changing, "topic"));
 }
 
 Task<Outcome<>> reach_mirror_states(const MirrorOperation& operation, NextMirrorState next) {

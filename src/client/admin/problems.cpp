@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <moldau/base/plural.h>
 #include <moldau/base/utc.h>
 #include <moldau/client/admin/problems.h>
 #include <moldau/runtime/endpoint_text.h>
@@ -20,7 +21,7 @@ constexpr std::string_view standalone_advice =
 
 /// "1 partition has", "3 partitions have"
 std::string count_of(const std::vector<TopicPartition>& partitions) {
-    return fmt::format("{} partition{}", partitions.size(), partitions.size() == 1 ? " has" : "s have");
+    return counted(partitions.size(), "partition has", "partitions have");
 }
 
 /// "broker 3", "brokers 3, 5"
@@ -94,7 +95,8 @@ class Search {
                      .message = fmt::format("The log directory {} of broker {} has failed. Its replicas are offline.",
                                             disk.directory, disk.broker),
                      .remedy = "Stop the broker. Replace the disk and run 'moldau storage format --ignore-formatted', "
-                               "or take the directory out of log.dirs. After the start, the leaders refill it.",
+                               "or take the directory out of log.dirs. After the restart, the broker copies the lost "
+                               "replicas from their leaders.",
                      .nodes = {disk.broker}});
                 continue;
             }
@@ -103,9 +105,9 @@ class Search {
                  .message = fmt::format("The disk of broker {} is full: {} bytes are free in {}. Clients "
                                         "cannot write there.",
                                         disk.broker, disk.free_bytes, disk.directory),
-                 .remedy =
-                     "Add space, or delete old records. 'moldau topic sizes' shows the largest topics, and 'moldau "
-                     "topic trim TOPIC --to-time 7d' shows what a trim would delete. It needs no active controller.",
+                 .remedy = "Add space, or delete old records. 'moldau topic sizes' shows the largest topics, and "
+                           "'moldau topic trim TOPIC --to-time 7d' shows what a trim would delete. A trim works "
+                           "without an active controller.",
                  .nodes = {disk.broker}});
         }
     }
@@ -116,7 +118,7 @@ class Search {
                 {.kind = "check-failed",
                  .message = fmt::format("Could not check the controllers: {}", state_.quorum.error().message),
                  .remedy = "Run the command as a user with Describe on the cluster and the topics. A super user must "
-                           "be one on the controllers too."});
+                           "be in super.users on the controllers too."});
             return;
         }
         if (!state_.quorum) {
@@ -125,11 +127,12 @@ class Search {
                  .message = fmt::format("There is no active controller, so nothing can be created or changed, and no "
                                         "partition gets a new leader: {}",
                                         state_.quorum.error().message),
-                 .remedy = "Start controllers until a majority of them runs. Their logs name those that they do not "
-                           "reach, and a disk without room for metadata. A controller with a new or restored volume "
-                           "waits for all others; if most have one, see 'moldau storage skip-recovery --help'. "
-                           "If they run, the broker that was asked may be cut off and its view outdated: ask from "
-                           "another machine before you repair anything."});
+                 .remedy =
+                     "Start controllers until a majority of them runs. Their logs say which controllers they cannot "
+                     "reach, and whether a disk has no room for metadata. A controller with a new or restored volume "
+                     "waits for all other controllers; if most controllers have such a volume, see 'moldau storage "
+                     "skip-recovery --help'. If a majority is running, the broker that answered may be cut off and out "
+                     "of date: check from another machine before you repair anything."});
             return;
         }
         constexpr std::int64_t long_behind_ms = 10'000;
@@ -155,18 +158,17 @@ class Search {
         if (!silent.empty())
             problems_.push_back(
                 {.kind = "controller-silent",
-                 .message = fmt::format("{} of {} controllers are left: the active one hears nothing from {}.",
+                 .message = fmt::format("{} of {} controllers are left: the active controller has no contact with {}.",
                                         voters - silent.size(), voters, named("controller", silent)),
                  .remedy = "Start the node again, or read its log. If it is lost or has a new directory id, replace "
-                           "it: 'moldau cluster quorum "
-                           "remove-controller', then 'add-controller'.",
+                           "it: run 'moldau cluster quorum remove-controller', then 'add-controller'.",
                  .nodes = list_of(silent)});
         if (!behind.empty())
             problems_.push_back({.kind = "controller-behind",
                                  .message = fmt::format("More than {} s behind the active controller: {}.",
                                                         long_behind_ms / 1000, named("controller", behind)),
-                                 .remedy = "If 'moldau cluster quorum' shows that the lag does not shrink, check disk "
-                                           "and network there.",
+                                 .remedy = "If 'moldau cluster quorum' shows that the lag does not shrink, check the "
+                                           "disk and network of that node.",
                                  .nodes = list_of(behind)});
         if (!observing.empty() && state_.can_add_voters) {
             problems_.push_back(
@@ -194,8 +196,9 @@ class Search {
                  .message = fmt::format(
                      "Controller {} is the only voter, but controller.quorum.bootstrap.servers names {} controllers.",
                      state_.quorum->leader, state_.configured_controllers),
-                 .remedy =
-                     fmt::format("Start and add the others, or remove them from the setting. {}", standalone_advice),
+                 .remedy = fmt::format(
+                     "Start the other controllers and add them as voters, or remove them from the setting. {}",
+                     standalone_advice),
                  .nodes = {state_.quorum->leader}});
     }
 
@@ -210,28 +213,28 @@ class Search {
                 {.kind = "broker-unreachable",
                  .message = fmt::format("Broker {} cannot be reached at its advertised address {}: {}.", broker,
                                         runtime::to_text(state_.brokers.by_id.at(broker).endpoint), error),
-                 .remedy = "If it runs, check name resolution, firewalls and its advertised.listeners. The name of a "
-                           "restarted pod may lag for a minute.",
+                 .remedy = "If it runs, check name resolution, firewalls and its advertised.listeners. The DNS name of "
+                           "a restarted pod may point to its old address for a minute.",
                  .nodes = {broker}});
     }
 
     void check_brokers() {
         if (state_.brokers.by_id.empty())
-            problems_.push_back({.kind = "no-brokers",
-                                 .message = "The node that was asked lists no brokers.",
-                                 .remedy = "Start the brokers. If they run, name one in --bootstrap: a controller "
-                                           "without a quorum may not know them, and Apache Kafka's never list them."});
+            problems_.push_back(
+                {.kind = "no-brokers",
+                 .message = "The node that was asked lists no brokers.",
+                 .remedy = "Start the brokers. If they run, name one in --bootstrap: a controller without a quorum may "
+                           "not know them, and Apache Kafka's controllers never list them."});
         Nodes fenced;
         for (const auto& [id, broker] : state_.brokers.by_id)
             if (broker.is_fenced) fenced.insert(id);
         Nodes running = fenced;
         std::erase_if(running, [this](NodeId id) { return !follows_metadata(id); });
-        const std::string hint = running.empty()
-                                     ? ""
-                                     : fmt::format(
-                                           " Still in contact with them: {}. That points to a start, or to a "
-                                           "disk that hangs or is full.",
-                                           named("broker", running));
+        const std::string hint = running.empty() ? ""
+                                                 : fmt::format(
+                                                       " Still in contact with the controllers: {}. Such a broker is "
+                                                       "probably starting, or has a disk that hangs or is full.",
+                                                       named("broker", running));
         if (!fenced.empty())
             problems_.push_back(
                 {.kind = "broker-fenced",
@@ -251,14 +254,15 @@ class Search {
             for (const NodeId replica : partition.offline)
                 if (is_active(replica)) add(without_files, name, {replica});
         });
-        report(missing, "broker-missing",
-               fmt::format("{} replicas on {}, which the cluster does not know.", count_of(missing.partitions),
-                           named("broker", missing.brokers)),
-               "Start it, or move these replicas to other brokers with 'moldau cluster decommission'.");
+        report(
+            missing, "broker-missing",
+            fmt::format("{} replicas on {}, which the cluster does not know.", count_of(missing.partitions),
+                        named("broker", missing.brokers)),
+            "Start each missing broker, or move these replicas to other brokers with 'moldau cluster decommission'.");
         report(without_files, "replica-offline",
                fmt::format("{} files that {} cannot use.", count_of(without_files.partitions),
                            named("broker", without_files.brokers)),
-               "The log of the broker names file and cause.");
+               "The broker's log names the file and the cause.");
     }
 
     void check_partitions() {
@@ -323,7 +327,7 @@ class Search {
         problems_.push_back({.kind = "balancer-blocked",
                              .message = fmt::format("The balancer is blocked: {}.", (*state_.balancer)->reason),
                              .remedy = "Remove the cause, for example by adding brokers or space; the balancer then "
-                                       "goes on. 'moldau balancer pause' accepts the present state."});
+                                       "goes on. To leave the cluster as it is, run 'moldau balancer pause'."});
     }
 
     void check_transactions() {
@@ -331,12 +335,12 @@ class Search {
         Affected hanging;
         for (const OpenTransaction& each : state_.hanging_transactions) add(hanging, each.partition, {});
         const auto& [partition, producer] = state_.hanging_transactions.front();
-        report(
-            hanging, "transaction-hanging",
-            fmt::format("{} an open transaction that no coordinator will end. Readers of committed records stop there.",
-                        count_of(hanging.partitions)),
-            fmt::format("'moldau txn abort {} --partition {} --start-offset {}' ends the first of them.",
-                        partition.topic, partition.partition, producer.transaction_start.value_or(no_offset)));
+        report(hanging, "transaction-hanging",
+               fmt::format("{} an open transaction that no coordinator will end. Consumers with "
+                           "isolation.level=read_committed cannot read past it.",
+                           count_of(hanging.partitions)),
+               fmt::format("'moldau txn abort {} --partition {} --start-offset {}' ends the first of them.",
+                           partition.topic, partition.partition, producer.transaction_start.value_or(no_offset)));
     }
 
     void report_failed_checks() {
@@ -359,19 +363,19 @@ class Search {
     std::string advice_on_leaderless(const Nodes& brokers) const {
         // A broker that is cut off names no leaders, although it may have the only whole replica.
         if (!state_.quorum && state_.quorum.error().code != FailureKind::denied)
-            return "Change no volume. Bring a majority of the controllers back, then check again.";
+            return "Do not change or replace any volume. Bring a majority of the controllers back, then check again.";
         const Nodes stopped = stopped_of(brokers);
         if (stopped.empty())
             return fmt::format(
                 "Running, but perhaps without the latest data: {}. If a node is cut off or has just started, check "
-                "again in a minute. Check that log.dirs names all its directories. Otherwise "
-                "keep its volume, and start it from a copy that has the partition. If the topic is tiered or backed "
-                "up, 'moldau remote restore --topics TOPIC --as NEW_NAME' brings its records back beside it "
-                "(docs/operating/backup.md). If other replicas exist, 'moldau partition elect TOPIC:PARTITION "
-                "--unclean' lets one lead, without the records that it lacks.",
+                "again in a minute. Check that log.dirs names all its directories. If the partition stays offline, "
+                "keep the node's volume, and start the node from a copy of the volume that has the partition. If the "
+                "topic is tiered or backed up, 'moldau remote restore --topics TOPIC --as NEW_NAME' restores its "
+                "records into a new topic (docs/operating/backup.md). If other replicas exist, 'moldau partition elect "
+                "TOPIC:PARTITION --unclean' makes one of them the leader, and the records that it lacks are lost.",
                 named("broker", brokers));
         return fmt::format(
-            "Start {}, where the data is whole. Only if that data is lost for good, 'moldau partition elect "
+            "Start {}, where the data is complete. Only if that data is lost for good, 'moldau partition elect "
             "TOPIC:PARTITION --unclean' lets another replica lead, and the records that it lacks are lost.",
             named("broker", stopped));
     }
@@ -380,8 +384,9 @@ class Search {
         Nodes stopped = stopped_of(brokers);
         std::erase_if(stopped, [this](NodeId id) { return follows_metadata(id); });
         if (!stopped.empty()) return fmt::format("Start {}; the replicas then catch up.", named("broker", stopped));
-        return fmt::format("{} should catch up alone. If not, check disk, network and log there.",
-                           capitalised(named("broker", brokers)));
+        return fmt::format(
+            "{} should catch up without help. If not, check the disk, the network and the broker's log there.",
+            capitalised(named("broker", brokers)));
     }
 
     template <class Visit>
@@ -412,7 +417,8 @@ Problem future_timestamp_notice(const ClusterState& state) {
     const auto& [first, segment] = *state.future_segments.begin();
     Problem notice{
         .kind = "future-timestamp",
-        .message = fmt::format("A record in {} has the timestamp {}. Until then retention.ms deletes nothing there.{}",
+        .message = fmt::format("A record in {} has the timestamp {}. That is in the future, and until then "
+                               "retention.ms deletes nothing there.{}",
                                to_text(first), utc(segment.timestamp),
                                state.future_segments.size() > 1
                                    ? fmt::format(" {} partitions have such a record.", state.future_segments.size())
@@ -421,7 +427,7 @@ Problem future_timestamp_notice(const ClusterState& state) {
     // A trim leaves the active segment with its timestamp.
     notice.remedy += segment.end == no_offset ? "Once its segment is full, this note names the command that deletes it."
                                               : fmt::format(
-                                                    "'moldau topic trim {}:{} --before {}' plans to delete its "
+                                                    "'moldau topic trim {}:{} --before {}' shows a plan to delete its "
                                                     "segment, whatever the age of the other records in it.",
                                                     first.topic, first.partition, segment.end);
     for (const auto& [partition, each] : state.future_segments) notice.partitions.push_back(partition);
@@ -447,7 +453,7 @@ std::vector<Problem> find_notices(const ClusterState& state) {
             notices.push_back({.kind = "unknown",
                                .message = fmt::format("Only the topics that this user may describe were checked: {}.",
                                                       state.metadata.topics.size()),
-                               .remedy = "To check all, use a user with Describe on all topics."});
+                               .remedy = "To check all topics, use a user with Describe on all topics."});
     } else if (!state.drained->empty()) {
         notices.push_back(
             {.kind = "broker-drained",
@@ -463,15 +469,16 @@ std::vector<Problem> find_notices(const ClusterState& state) {
                 {.kind = "disk-almost-full",
                  .message = fmt::format("The disk of broker {} is more than 90 % full: {} MiB are free in {}.",
                                         disk.broker, disk.free_bytes >> 20, disk.directory),
-                 .remedy = "Add space, or lower a retention. 'moldau topic sizes' shows the largest topics.",
+                 .remedy = "Add space, or lower a topic's retention. 'moldau topic sizes' shows the largest topics.",
                  .nodes = {disk.broker}});
     if (!state.future_segments.empty()) notices.push_back(future_timestamp_notice(state));
     if (state.balancer && !*state.balancer) {
         add_unknown("the balancer", state.balancer->error());
     } else if (state.balancer && (*state.balancer)->state == "paused") {
-        notices.push_back({.kind = "balancer-paused",
-                           .message = "The balancer is paused, so it replaces no lost broker and relieves no disk.",
-                           .remedy = "'moldau balancer resume' lets it go on."});
+        notices.push_back(
+            {.kind = "balancer-paused",
+             .message = "The balancer is paused, so it does not move replicas away from lost brokers or full disks.",
+             .remedy = "'moldau balancer resume' resumes it."});
     }
     return notices;
 }

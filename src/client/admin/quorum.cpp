@@ -96,7 +96,7 @@ runtime::Task<Outcome<Quorum>> fetch_quorum(Session& session) {
     if (answer->error_code != protocol::ErrorCode::none)
         co_return std::unexpected(failure_of(answer->error_code, "the quorum", answer->error_message));
     if (answer->topics.empty() || answer->topics.front().partitions.empty())
-        co_return failed(FailureKind::other, "the broker's answer says nothing of the metadata log");
+        co_return failed(FailureKind::other, "the broker's response does not describe the metadata log");
     const Partition& partition = answer->topics.front().partitions.front();
     if (is_from_follower(answer.message) && session.is_at_controller() && partition.leader_id != no_node)
         co_return failed(

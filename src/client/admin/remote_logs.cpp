@@ -65,9 +65,10 @@ Task<RemoteOverview> fetch_remote_logs(Session& session, std::optional<std::vect
 }
 
 std::vector<Problem> find_remote_problems(const RemoteOverview& overview) {
-    Problem gaps{.kind = "remote-gap",
-                 .message = "Some offsets of tiered partitions are neither local nor in a known remote segment.",
-                 .remedy = "Readers wait there. See 'When something fails' in docs/operating/tiering.md."};
+    Problem gaps{
+        .kind = "remote-gap",
+        .message = "Some offsets of tiered partitions are neither local nor in a known remote segment.",
+        .remedy = "Consumers cannot read past these offsets. See 'When something fails' in docs/operating/tiering.md."};
     Problem failing{
         .kind = "remote-failing",
         .message = "",
@@ -81,8 +82,9 @@ std::vector<Problem> find_remote_problems(const RemoteOverview& overview) {
         if (replica.gap != no_offset) add_replica(gaps, name, replica);
         if (!replica.ending_problem.empty()) {
             if (ending.message.empty())
-                ending.message = fmt::format("The tiering of {} is turned off, but its end waits: {}.", to_text(name),
-                                             replica.ending_problem);
+                ending.message =
+                    fmt::format("The tiering of {} is turned off, but turning it off cannot finish yet: {}.",
+                                to_text(name), replica.ending_problem);
             add_replica(ending, name, replica);
         }
         if (replica.failing_ms < max_healthy_failing_ms) continue;
@@ -90,8 +92,9 @@ std::vector<Problem> find_remote_problems(const RemoteOverview& overview) {
         if (replica.is_leader) backlog_bytes += replica.backlog_bytes;
         if (reason.empty()) reason = replica.problem;
     }
-    failing.message = fmt::format("Tiering has failed for more than a minute, and {} bytes await their copy{}{}.",
-                                  backlog_bytes, reason.empty() ? "" : ": ", reason);
+    failing.message =
+        fmt::format("Tiering has failed for more than a minute, and {} bytes are waiting to be uploaded{}{}.",
+                    backlog_bytes, reason.empty() ? "" : ": ", reason);
     std::vector<Problem> problems;
     for (const auto& [broker, text] : overview.store_problems)
         problems.push_back(
@@ -115,7 +118,7 @@ std::vector<Problem> find_remote_problems(const RemoteOverview& overview) {
         problems.push_back(
             {.kind = "remote-backup-omission",
              .message = fmt::format("The backup has reached its limit: {}.", visible(overview.backup_omission)),
-             .remedy = "All else is backed up. Delete these groups or schemas if nobody needs them."});
+             .remedy = "Everything else is backed up. Delete these groups or schemas if nobody needs them."});
     if (overview.backup_failing_ms >= max_healthy_failing_ms)
         problems.push_back(
             {.kind = "remote-backup",

@@ -22,10 +22,10 @@ ResetStep step_within_log(const ResetInput& input, Offset wanted) {
     if (wanted > input.log_end) {
         step.offset = input.log_end;
         step.notice =
-            fmt::format("{}: offset {} is behind the end; taking {}", to_text(input.partition), wanted, input.log_end);
+            fmt::format("{}: offset {} is beyond the end; using {}", to_text(input.partition), wanted, input.log_end);
     } else if (wanted < input.log_start) {
         step.offset = input.log_start;
-        step.notice = fmt::format("{}: offset {} is before the first record; taking {}", to_text(input.partition),
+        step.notice = fmt::format("{}: offset {} is before the first record; using {}", to_text(input.partition),
                                   wanted, input.log_start);
     }
     return step;

@@ -67,7 +67,8 @@ Task<Outcome<bool>> ResumedProduction::append(protocol::BatchView batch) {
     // The broker may remember a producer whose records are deleted. It then appends nothing.
     if (offset ? *offset < end_at_begin_ : offset.error().message.contains("OUT_OF_ORDER_SEQUENCE_NUMBER"))
         co_return failed(FailureKind::other,
-                         to_text(partition_) + " got these records before and has deleted them; choose another topic");
+                         to_text(partition_) +
+                             " has already received these records and has deleted them since; choose another topic");
     CLI_CO_CHECK(offset);
     co_return true;
 }

@@ -12,7 +12,7 @@ std::string size_limit_text(std::int64_t bytes) {
     auto amount = static_cast<double>(bytes);
     std::size_t unit = 0;
     for (; amount >= 1024; ++unit) amount /= 1024;
-    return fmt::format("{:.4g}{} a partition", amount, units.at(unit));
+    return fmt::format("{:.4g}{} per partition", amount, units.at(unit));
 }
 
 }  // namespace

@@ -23,8 +23,9 @@ std::optional<Problem> tail_problem(NodeId broker,
     if (std::string_view(report.log_dir) == storage::saved_tails_report)
         return Problem{
             .kind = "saved-tails",
-            .message = fmt::format(
-                "Broker {} has saved committed records that the leaders lacked. Consumers no longer get them.", broker),
+            .message = fmt::format("Broker {} has removed committed records that the leaders lacked, and has saved "
+                                   "them in files. Consumers no longer get them.",
+                                   broker),
             .remedy =
                 "'moldau mirror tails' lists them, and can produce and discard them. On that broker, 'moldau storage "
                 "tails list' shows the files.",

@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include <moldau/base/number.h>
+#include <moldau/base/plural.h>
 #include <moldau/client/admin/certificates.h>
 #include <moldau/client/admin/configs.h>
 #include <moldau/client/admin/mirror_problems.h>
@@ -163,11 +164,12 @@ Task<void> survey_moves_and_transactions(const Session& origin, ClusterState& st
 void add_unfinished_restore(const MirrorOverview& mirrors, std::vector<Problem>& problems) {
     const auto is_adopting = [](const auto& each) { return each.second.state == metadata::MirrorState::adopting; };
     if (const auto topic = std::ranges::find_if(mirrors.topics, is_adopting); topic != mirrors.topics.end())
-        problems.push_back({.kind = "remote-restoring",
-                            .message = fmt::format("The restore of {} topics, such as '{}', is not finished, so nobody "
-                                                   "can use them.",
-                                                   std::ranges::count_if(mirrors.topics, is_adopting), topic->first),
-                            .remedy = "Unless it still runs, repeat 'moldau remote restore'."});
+        problems.push_back(
+            {.kind = "remote-restoring",
+             .message = fmt::format("The restore of {}, such as '{}', is not finished. Nobody can use a topic until "
+                                    "its restore has finished.",
+                                    counted(std::ranges::count_if(mirrors.topics, is_adopting), "topic"), topic->first),
+             .remedy = "Unless it still runs, repeat 'moldau remote restore'."});
 }
 
 Task<void> survey_mirrors(const Session& origin, ClusterState& state) {

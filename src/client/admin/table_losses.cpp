@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include <moldau/base/number.h>
+#include <moldau/base/plural.h>
 #include <moldau/client/admin/table_losses.h>
 #include <moldau/client/admin/tables.h>
 #include <moldau/client/offsets.h>
@@ -88,8 +89,8 @@ Task<Outcome<>> check_table_release(Session& session, ConfigEntity entity, KeyVa
     const Outcome<std::int64_t> count = co_await count_old_lacking(session, entity.name, *age_ms);
     if (count && *count == 0) co_return Outcome<>();
     const std::string finding =
-        count ? fmt::format("lacks up to {} records that retention or compaction may remove as soon as its mode is off",
-                            *count)
+        count ? fmt::format("lacks up to {} that retention or compaction may remove as soon as its mode is off",
+                            counted(*count, "record"))
               : fmt::format(
                     "may lack records that retention or compaction would remove with its mode off, and cannot be "
                     "checked: {}",

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <set>
 
+#include <moldau/base/plural.h>
 #include <moldau/client/admin/configs.h>
 #include <moldau/client/admin/table_requests.h>
 
@@ -20,9 +21,10 @@ bool has_caught_up(const TableReport& report, const TableStatus& before) {
 }
 
 std::unexpected<Failure> not_flushed(const TableStatus& status, std::string_view reason) {
-    const std::string count = status.lag() > 0 ? fmt::format("lacks up to {}", *status.lag()) : "may lack";
+    const std::string count =
+        status.lag() > 0 ? fmt::format("lacks up to {}", counted(*status.lag(), "record")) : "may lack records";
     return failed(FailureKind::other,
-                  fmt::format("the table of topic '{}' {} records: {}", status.table.topic, count, visible(reason)));
+                  fmt::format("the table of topic '{}' {}: {}", status.table.topic, count, visible(reason)));
 }
 
 Task<Outcome<>> set_request(Session& session, std::string topic, std::string_view key, std::string value) {
@@ -110,7 +112,9 @@ Task<Outcome<>> flush_before_deletion(Session& session, std::vector<std::string>
     CLI_CO_TRY(tables, co_await fetch_tables_of(session, std::set<std::string>(topics.begin(), topics.end()), true));
     Outcome<> flushed = co_await flush_tables(session, std::move(tables), timeout);
     if (!flushed)
-        flushed.error().message += ". No topic was deleted; 'moldau topic delete --accept-loss' deletes without them";
+        flushed.error().message +=
+            ". No topic was deleted; 'moldau topic delete --accept-loss' deletes the topics although their tables lack "
+            "these records";
     co_return flushed;
 }
 

@@ -2,6 +2,7 @@
 #include <ranges>
 
 #include <moldau/base/number.h>
+#include <moldau/base/plural.h>
 #include <moldau/base/utc.h>
 #include <moldau/client/admin/configs.h>
 #include <moldau/client/admin/tables.h>
@@ -241,17 +242,17 @@ std::vector<Problem> find_table_problems(const std::vector<TableStatus>& tables)
                  .message = fmt::format("The last {} records of topic '{}' gave rows without values in its table: {}.",
                                         status.report.last_bad_records, status.table.topic,
                                         visible(status.report.last_bad_record)),
-                 .remedy = "Correct the producer or moldau.table.mode. The rows have the bytes in _kafka_raw. The next "
-                           "good record ends this, and so does removing the table's property moldau.last.bad.records.",
+                 .remedy = "Correct the producer or moldau.table.mode. The column _kafka_raw holds the original bytes. "
+                           "This problem disappears with the next good record, or when you remove the table's property "
+                           "moldau.last.bad.records.",
                  .partitions = {partitions.begin(), partitions.end()}});
         if (state == table_state::running || state == table_state::starting || state == table_state::unknown) continue;
-        problems.push_back(
-            {.kind = state == table_state::paused ? "table-paused" : "table-failing",
-             .message = fmt::format("The table of topic '{}' is {}: {}.", status.table.topic, visible(state),
-                                    visible(status.report.reason)),
-             .remedy = "It goes on by itself once the cause is removed. Until then retention.ms and compaction keep "
-                       "the records that it lacks, so the topic grows.",
-             .partitions = {partitions.begin(), partitions.end()}});
+        problems.push_back({.kind = state == table_state::paused ? "table-paused" : "table-failing",
+                            .message = fmt::format("The table of topic '{}' is {}: {}.", status.table.topic,
+                                                   visible(state), visible(status.report.reason)),
+                            .remedy = "The table continues by itself once the cause is removed. Until then "
+                                      "retention.ms and compaction keep the records that it lacks, so the topic grows.",
+                            .partitions = {partitions.begin(), partitions.end()}});
     }
     return problems;
 }
@@ -268,30 +269,32 @@ std::vector<Problem> find_table_notices(const std::vector<TableStatus>& tables) 
             notices.push_back(
                 {.kind = "table-starting",
                  .message = fmt::format("No writer has reported on the table of topic '{}' yet.", table.topic),
-                 .remedy = "If that lasts, see the brokers' logs. Their user needs Read on the topic."});
+                 .remedy = "If that lasts, see the brokers' logs. The user that the brokers connect as needs Read on "
+                           "the topic."});
         if (report.last_bad_records < alarming_bad_records && report.bad_records + report.inexact_records > 0)
-            notices.push_back(
-                {.kind = "table-incomplete-rows",
-                 .message = fmt::format("The table of topic '{}' has {} bad and {} inexact rows.", table.topic,
-                                        report.bad_records, report.inexact_records),
-                 .remedy = "See 'moldau table describe', and select the rows with a _kafka_raw or a _kafka_error. "
-                           "Removing the table's properties "
-                           "moldau.bad.records and moldau.inexact.records with an engine ends this note."});
+            notices.push_back({.kind = "table-incomplete-rows",
+                               .message = fmt::format("The table of topic '{}' has {} bad and {} inexact rows.",
+                                                      table.topic, report.bad_records, report.inexact_records),
+                               .remedy = "See 'moldau table describe', and select the rows with a _kafka_raw or a "
+                                         "_kafka_error. To clear this note, remove the table's properties "
+                                         "moldau.bad.records and moldau.inexact.records with a query engine."});
         if (report.lacks_partition_column)
             notices.push_back(
                 {.kind = "table-partitioning",
-                 .message = fmt::format("The table of topic '{}' keeps its former partitioning, because it has no "
-                                        "top-level timestamp with the name in moldau.table.partitioning.",
+                 .message = fmt::format("The table of topic '{}' keeps its former partitioning, because "
+                                        "moldau.table.partitioning names no top-level timestamp column of the table.",
                                         table.topic),
                  .remedy = "Name a column of the type timestamp or timestamptz, or wait for a record that has it."});
         if (report.skipped_offsets > 0)
             notices.push_back(
                 {.kind = "table-gap",
-                 .message = fmt::format("The table of topic '{}' lacks {} offsets that were deleted before it read "
-                                        "them; the last gap: {}.",
-                                        table.topic, report.skipped_offsets, visible(report.last_gap)),
-                 .remedy = "Trims and retention.bytes do not wait for a table, nor does retention.ms while its mode is "
-                           "off. Removing the table's property moldau.skipped.offsets with an engine ends this note."});
+                 .message = fmt::format(
+                     "The table of topic '{}' lacks {} deleted before the table's writer got there; the last gap: {}.",
+                     table.topic, counted(report.skipped_offsets, "offset that was", "offsets that were"),
+                     visible(report.last_gap)),
+                 .remedy = "Trims and retention.bytes do not wait for a table, nor does retention.ms while "
+                           "moldau.table.mode is off. To clear this note, remove the table's property "
+                           "moldau.skipped.offsets with a query engine."});
     }
     return notices;
 }

@@ -176,11 +176,11 @@ class TailProduction {
                 }
                 const BatchFacts facts = facts_of(batch, !batch.is_transactional());
                 if (!batches_.try_emplace(name, facts).first->second.may_be(facts))
-                    co_return failed(
-                        FailureKind::other,
-                        fmt::format("the tails of {} differ at offset {}, so the topic was recreated between them. "
-                                    "Keep --to, and add --since and --discard for each of them, the newest first",
-                                    to_text(partition_), name.second));
+                    co_return failed(FailureKind::other,
+                                     fmt::format("the tails of {} differ at offset {}, so the topic was recreated "
+                                                 "between them. Run the command once for each tail, the newest first, "
+                                                 "with the same --to and with --since and --discard",
+                                                 to_text(partition_), name.second));
                 if (batch.is_transactional()) open[batch.producer_id()].push_back(name);
             }
         }
@@ -221,7 +221,7 @@ class TailProduction {
             for (const auto& each : topic.partitions)
                 if (each.error_code == protocol::ErrorCode::none)
                     co_return each.leader_epoch == epoch ? each.end_offset : no_offset;
-        co_return failed(FailureKind::other, to_text(partition_) + " is not served now; end its restore first");
+        co_return failed(FailureKind::other, to_text(partition_) + " is not available now; finish its restore first");
     }
 
     /// A transaction that a tail commits may have begun before it. The log has that part, and has aborted it.
@@ -233,8 +233,9 @@ class TailProduction {
         if (!at_tail) co_return std::unexpected(at_tail.error());
         const auto& state = at_tail->answer->responses.front().partitions.front();
         if (state.last_stable_offset <= file.first && state.last_stable_offset < state.high_watermark)
-            co_return failed(FailureKind::other,
-                             to_text(partition_) + " has an open transaction; repeat this after its end");
+            co_return failed(
+                FailureKind::other,
+                to_text(partition_) + " has an open transaction; repeat the command after the transaction has ended");
         std::map<ProducerId, Offset> firsts;
         Offset next = file.first;
         for (const AbortedTransaction& each : at_tail->partitions.front().aborted) {

@@ -76,7 +76,7 @@ runtime::Task<Outcome<>> delete_user(Session& session, std::string name) {
 
 Failure no_such_user(const std::string& name) {
     return {FailureKind::not_found,
-            fmt::format("there is no user '{}'; 'moldau user list' shows those of SCRAM", name)};
+            fmt::format("there is no user '{}'; 'moldau user list' shows the SCRAM users", name)};
 }
 
 }  // namespace moldau::client

@@ -7,6 +7,7 @@
 #include <tuple>
 #include <utility>
 
+#include <moldau/base/plural.h>
 #include <moldau/client/admin/planner.h>
 
 namespace moldau::client {
@@ -173,10 +174,9 @@ class Planner {
     std::unexpected<Error> no_target(const Partition& partition, std::size_t factor) const {
         const TopicPartition& name = source_of(partition).name;
         if (std::ranges::all_of(targets_, [&](Index each) { return has(partition.replicas, each); }))
-            return fail(Errc::invalid,
-                        fmt::format("topic '{}' needs {} brokers for its replicas, but only {} can take them. Add or "
-                                    "start brokers, or choose a lower replication factor",
-                                    name.topic, factor, targets_.size()));
+            return fail(Errc::invalid, fmt::format("topic '{}' needs {} for its replicas, but only {} can take them. "
+                                                   "Add or start brokers, or choose a lower replication factor",
+                                                   name.topic, counted(factor, "broker"), targets_.size()));
         return fail(Errc::invalid, fmt::format("no broker has room for {}, which has {} MiB", to_text(name),
                                                (partition.size_bytes >> 20) + 1));
     }

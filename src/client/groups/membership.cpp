@@ -119,10 +119,9 @@ Outcome<> Membership::take_error(ErrorCode error) {
         case ErrorCode::rebalance_in_progress:
             return {};
         case ErrorCode::inconsistent_group_protocol:
-            return failed(FailureKind::other,
-                          fmt::format("group '{}': its members agree on none of the assignors {} and {}: they use "
-                                      "another one, or are no consumers",
-                                      options_.group, range_assignor, round_robin_assignor));
+            return failed(FailureKind::other, fmt::format("group '{}': its members agree on none of the assignors {} "
+                                                          "and {}: they use another one, or are not consumers",
+                                                          options_.group, range_assignor, round_robin_assignor));
         default:
             return std::unexpected(failure_of(error, fmt::format("group '{}'", options_.group)));
     }
@@ -177,7 +176,7 @@ Task<Outcome<std::optional<TopicPartitionSet>>> Membership::synchronise(NodeId c
     auto assigned = read_assignment(answer->assignment.view());
     if (!assigned)
         co_return failed(FailureKind::other,
-                         fmt::format("group '{}': what its leader assigned cannot be read", options_.group));
+                         fmt::format("group '{}': the assignment from its leader cannot be read", options_.group));
     co_return assigned;
 }
 

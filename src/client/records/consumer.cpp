@@ -220,7 +220,7 @@ void Consumer::find(std::int32_t index, Offset start, Offset end) {
     if (partition.position >= start) return ask_for_leaders();
     const std::string what = fmt::format("partition {} of topic '{}'", index, options_.topic);
     if (notice_ && partition.was_read)
-        notice_(fmt::format("{}: the records from offset {} to {} were deleted before they were read; going on at {}",
+        notice_(fmt::format("{}: the records from offset {} to {} were deleted before they were read; continuing at {}",
                             what, partition.position, start - 1, start));
     if (notice_ && !partition.was_read)
         notice_(fmt::format("{}: the records before offset {} are deleted; beginning there", what, start));
@@ -244,7 +244,7 @@ Task<void> Consumer::refresh([[maybe_unused]] runtime::Gate::Hold hold) {
     } else if (topic != nullptr && topic->error == ErrorCode::none && topic->id != topic_id_) {
         fail_with(
             {FailureKind::not_found,
-             fmt::format("topic '{}' was deleted and made anew; start again to read the new one", options_.topic)});
+             fmt::format("topic '{}' was deleted and recreated; start again to read the new one", options_.topic)});
     } else if (!stopping_) {
         start_loops();
     }

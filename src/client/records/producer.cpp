@@ -139,7 +139,7 @@ Task<void> Producer::send(NodeId leader, std::vector<Batch> batches, [[maybe_unu
             const auto found = answers.find(batch.partition);
             if (found == answers.end()) {
                 settle(std::move(batch), ErrorCode::unknown_server_error,
-                       protocol::Text("the broker's answer leaves the partition out"));
+                       protocol::Text("the broker's response does not include the partition"));
             } else {
                 settle(std::move(batch), found->second->error_code, found->second->error_message);
             }
@@ -228,10 +228,11 @@ void Producer::stop(Failure failure) {
 void Producer::expire(TimePoint now) {
     for (auto& [index, partition] : partitions_) {
         while (!partition.ready.empty() && partition.ready.front().deadline <= now) {
-            give_up(partition.ready.front(),
-                    {FailureKind::timed_out,
-                     fmt::format("partition {} of topic '{}': not delivered in time; last: {}", index, options_.topic,
-                                 partition.last_failure.empty() ? "it has no leader" : partition.last_failure)});
+            give_up(
+                partition.ready.front(),
+                {FailureKind::timed_out,
+                 fmt::format("partition {} of topic '{}': not delivered in time; last error: {}", index, options_.topic,
+                             partition.last_failure.empty() ? "it has no leader" : partition.last_failure)});
             partition.ready.pop_front();
         }
     }

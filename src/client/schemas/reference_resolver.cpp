@@ -17,7 +17,7 @@ std::optional<ReferenceResolver::Request> ReferenceResolver::advance() {
             last.resolved.push_back({name, cached->second});
         } else if (request_count_ == schema::max_references ||
                    std::ranges::count(pending_, target, &Pending::target) > 0) {
-            reject(fmt::format("the references form a cycle, or are more than {}", schema::max_references));
+            reject(fmt::format("the references form a cycle, or there are more than {}", schema::max_references));
         } else {
             ++request_count_;
             requested_target_ = target;

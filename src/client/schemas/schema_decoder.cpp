@@ -57,8 +57,8 @@ std::optional<DecodedData> SchemaDecoder::decode(const protocol::RecordView& rec
     const bool is_unknown = !schema && schema.error().code == FailureKind::not_found;
     if (causes_.size() < max_warnings && causes_.insert(fmt::format("{} {}", noun, is_unknown ? "unknown" : id)).second)
         warn_(fmt::format(
-            "the {} at offset {} of partition {} is printed as it is, and so are others like it: schema {}: {}", noun,
-            offset, partition, id, json.error().message));
+            "the {} at offset {} of partition {} is printed without decoding, and so are others like it: schema {}: {}",
+            noun, offset, partition, id, json.error().message));
     return std::nullopt;
 }
 

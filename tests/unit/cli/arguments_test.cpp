@@ -98,7 +98,7 @@ TEST(Arguments, ReadsTopicsAsKafkasToolsTakeThem) {
     EXPECT_EQ(plan_of<TopicAlter>("topic alter a,b.*,c -p 3").names, names);
     EXPECT_EQ(plan_of<TopicDelete>("topic delete a,b.*,c").names, names);
     expect_refusal("topic delete (a",
-                   "--topic: '(a' is not a regular expression; 'logs-.*' is one, for all topics that "
+                   "--topic: '(a' is not a regular expression; for example, 'logs-.*' matches all topics that "
                    "begin with logs-");
     const auto offsets = plan_of<TopicOffsets>(
         "topic offsets --topic-partitions a:0,b:1-3 --partitions 0,2 --time earliest --exclude-internal-topics");

@@ -178,7 +178,7 @@ TEST_F(ClusterCommandsTest, HealthFailsWithWhatIsWrong) {
     fenced = 1;
     silent = 9;
     output_of(ClusterHealth{}, OutputFormat::table, ExitCode::failed);
-    EXPECT_TRUE(shows("1. 2 of 3 controllers are left: the active one hears nothing from controller 9.\n"));
+    EXPECT_TRUE(shows("1. 2 of 3 controllers are left: the active controller has no contact with controller 9.\n"));
     EXPECT_TRUE(shows("2. Fenced: broker 1."));
     EXPECT_TRUE(shows(" [broker-fenced]\n") && shows("docs/operating/runbook.md")) << terminal.output;
     output_of(ClusterHealth{}, OutputFormat::json, ExitCode::failed);

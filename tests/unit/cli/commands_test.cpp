@@ -93,12 +93,13 @@ TEST_F(ProduceTest, SaysAtAnInterruptWhatItStillDoesAndHowToEndIt) {
     world.on_interrupt = [this](std::function<void()> callback) {
         terminal.on_interrupt = [this, callback] {
             callback();
-            EXPECT_TRUE(told("interrupted; what was read is still delivered. Ctrl-C again ends at once\n"));
+            EXPECT_TRUE(told(
+                "interrupted; the records that were already read are still delivered. Ctrl-C again ends at once\n"));
             error = ErrorCode::none;
         };
     };
     EXPECT_EQ(execute(asked), ExitCode::failed);
-    EXPECT_TRUE(told("the line that had not ended yet is not sent\n")) << terminal.error;
+    EXPECT_TRUE(told("the last line was incomplete, and was not sent\n")) << terminal.error;
     EXPECT_TRUE(told("nothing after line 2 was sent\n")) << terminal.error;
     EXPECT_FALSE(told("not acknowledged")) << terminal.error;
 }
@@ -319,9 +320,10 @@ TEST_F(ConfigAlterTest, TellsOfAKeyThatBrokersTakeAndDoNotKnow) {
         terminal.error.clear();
         EXPECT_EQ(execute(ConfigAlter{.entity = entity, .add = {{"log.retention.mss", "5"}}, .remove = {}}),
                   ExitCode::ok);
-        EXPECT_EQ(terminal.error,
-                  "moldau: brokers know no configuration 'log.retention.mss', and keep it all the same; did you mean "
-                  "log.retention.ms?\n");
+        EXPECT_EQ(
+            terminal.error,
+            "moldau: the brokers do not know the configuration 'log.retention.mss', but store it anyway; did you mean "
+            "log.retention.ms?\n");
         terminal.error.clear();
         const KeyValues known{{"log.retention.ms", "5"}, {"listener.name.internal.ssl.key.password", "x"}};
         EXPECT_EQ(execute(ConfigAlter{.entity = entity, .add = known, .remove = {}}), ExitCode::ok);
@@ -466,9 +468,8 @@ TEST_F(InternalTopic, IsDeletedOnlyWhenThatIsMeant) {
         return response;
     });
     EXPECT_EQ(execute(TopicDelete{.names = {"orders", "__consumer_offsets"}}), ExitCode::failed);
-    EXPECT_EQ(
-        terminal.error,
-        "moldau: topic '__consumer_offsets' is kept by the cluster for itself; --internal deletes it all the same\n");
+    EXPECT_EQ(terminal.error,
+              "moldau: topic '__consumer_offsets' is an internal topic of the cluster; --internal deletes it anyway\n");
     EXPECT_TRUE(cluster.asked_of(DeleteTopicsRequest::api_key).empty());
     EXPECT_EQ(execute(TopicDelete{.names = {"__consumer_offsets"}, .internal = true}), ExitCode::ok);
     EXPECT_EQ(terminal.output, "Deleted topic __consumer_offsets.\n");

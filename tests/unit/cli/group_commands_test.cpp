@@ -374,8 +374,8 @@ TEST_F(GroupCommandsTest, DescribesAsJson) {
 TEST_F(GroupCommandsTest, SaysWhichGroupThereIsNot) {
     EXPECT_EQ(execute(GroupDescribe{{"nobody", "g"}, Shown::state, false}), ExitCode::not_found);
     EXPECT_EQ(terminal.error,
-              "moldau: group 'nobody': there is no such group (GROUP_ID_NOT_FOUND); 'moldau group list' shows what "
-              "there is\n"
+              "moldau: group 'nobody': there is no such group (GROUP_ID_NOT_FOUND); 'moldau group list' lists the "
+              "groups\n"
               "moldau: a part of the command failed; see the messages above\n");
     EXPECT_TRUE(terminal.output.contains("g      classic  Empty")) << terminal.output;
 }
@@ -391,7 +391,7 @@ TEST_F(GroupCommandsTest, ResetsOnlyWhenItIsToldTo) {
               "TOPIC  PARTITION  COMMITTED  NEW OFFSET\n"
               "t              0         20          10\n"
               "t              2          -          10\n\n"
-              "Would reset 2 offsets of group g; --execute does.\n");
+              "Would reset 2 offsets of group g; add --execute to do it.\n");
     EXPECT_TRUE(commits.empty());
     terminal.output.clear();
     EXPECT_EQ(reset({Target::earliest, 0}, {{"t", {0, 2}}}), ExitCode::ok);
@@ -405,7 +405,7 @@ TEST_F(GroupCommandsTest, SaysWhereAResetMakesAGroup) {
     EXPECT_EQ(terminal.error, "moldau: there is no group 'nobody' yet\n");
     terminal.error.clear();
     EXPECT_EQ(reset({Target::earliest, 0}, {{"t", {0}}}, true, "nobody"), ExitCode::ok);
-    EXPECT_EQ(terminal.error, "moldau: there is no group 'nobody' yet; it is made\n");
+    EXPECT_EQ(terminal.error, "moldau: there is no group 'nobody' yet; this command creates it\n");
 }
 
 TEST_F(GroupCommandsTest, ResetsAllPartitionsOfATopicAndAllTopics) {
@@ -418,7 +418,7 @@ TEST_F(GroupCommandsTest, ResetsAllPartitionsOfATopicAndAllTopics) {
     EXPECT_EQ(commits, (PartitionOffsets{{{"t", 0}, Offset(10)}}));
     EXPECT_EQ(terminal.error,
               "moldau: partition 0 of topic 'gone' does not exist any more; its offset stays\n"
-              "moldau: partition 0 of topic 't': offset 5 is before the first record; taking 10\n");
+              "moldau: partition 0 of topic 't': offset 5 is before the first record; using 10\n");
 }
 
 TEST_F(GroupCommandsTest, ResetsByTime) {
@@ -462,7 +462,7 @@ TEST_F(GroupCommandsTest, RefusesToResetWhatSomebodyReads) {
     members.clear();
     commit_errors = {ErrorCode::unknown_member_id};
     EXPECT_EQ(reset({Target::latest, 0}, {{"t", {}}}), ExitCode::failed);
-    EXPECT_TRUE(told("has got members meanwhile")) << terminal.error;
+    EXPECT_TRUE(told("has gained members meanwhile")) << terminal.error;
     EXPECT_EQ(terminal.output, "");
 }
 

@@ -270,7 +270,7 @@ TEST_F(GroupReaderTest, FailsWhereItsReaderIsGoneAndItCannotCommit) {
     commit_errors.assign(10'000, ErrorCode::coordinator_not_available);
     EXPECT_EQ(execute(asked), ExitCode::failed);
     EXPECT_TRUE(happened.ends_with("leave m-1;"));
-    EXPECT_TRUE(told("what was printed last is not committed")) << terminal.error;
+    EXPECT_TRUE(told("the last records that were printed are not committed")) << terminal.error;
 }
 
 TEST_F(GroupReaderTest, CommitsBeforeItJoinsAgain) {
@@ -294,7 +294,8 @@ TEST_F(GroupReaderTest, ComesBackAsAnotherMemberWhenItWasPutOut) {
     };
     EXPECT_EQ(execute(asked), ExitCode::ok);
     EXPECT_EQ(happened, "join m-1;commit 0:6;join m-2;commit 0:6;leave m-2;");
-    EXPECT_TRUE(told("what was printed last is not committed, and may be read again: partition 0 of topic 't': "))
+    EXPECT_TRUE(
+        told("the last records that were printed are not committed, and may be read again: partition 0 of topic 't': "))
         << terminal.error;
 }
 
@@ -304,9 +305,9 @@ TEST_F(GroupReaderTest, FailsWhereItCouldNotCommitAtItsEnd) {
     EXPECT_EQ(execute(asked), ExitCode::failed);
     EXPECT_TRUE(happened.ends_with("leave m-1;"));
     const std::size_t first =
-        terminal.error.find("moldau: what was printed last is not committed, and may be read again: ");
+        terminal.error.find("moldau: the last records that were printed are not committed, and may be read again: ");
     ASSERT_NE(first, std::string::npos) << terminal.error;
-    EXPECT_EQ(terminal.error.find("what was printed", first + 20), std::string::npos) << "told once";
+    EXPECT_EQ(terminal.error.find("the last records that were printed", first + 20), std::string::npos) << "told once";
 }
 
 TEST_F(GroupReaderTest, GoesOnWaitingWhereOthersHaveAllPartitions) {
@@ -362,7 +363,7 @@ TEST_F(GroupReaderTest, SaysWhatARoundWaitsFor) {
     EXPECT_EQ(execute(asked), ExitCode::ok) << terminal.error;
     EXPECT_TRUE(told("no progress for 5 s: the group waits until its other members have joined again"))
         << terminal.error;
-    EXPECT_TRUE(told("going on after 7 s")) << terminal.error;
+    EXPECT_TRUE(told("continuing after 7 s")) << terminal.error;
 }
 
 TEST_F(GroupReaderTest, SaysWhyItCannotJoin) {
@@ -379,7 +380,7 @@ TEST_F(GroupReaderTest, BeginsAnewWhereTheLogEndsBeforeWhatIsCommitted) {
     committed[0] = Offset(60);
     EXPECT_EQ(execute(asked), ExitCode::ok);
     EXPECT_EQ(terminal.output, "0:0 0:1 0:2 0:3 0:4 0:5 ");
-    EXPECT_TRUE(told("partition 0 of topic 't': offset 60 is committed, and the log ends at 6")) << terminal.error;
+    EXPECT_TRUE(told("partition 0 of topic 't': offset 60 is committed, but the log ends at 6")) << terminal.error;
 }
 
 }  // namespace

@@ -85,7 +85,7 @@ TEST(LineParser, RefusesALineWithoutItsSeparator) {
     LineRecord record;
     const Result<> parsed = LineParser(format).parse("no key", record);
     ASSERT_FALSE(parsed);
-    EXPECT_EQ(parsed.error().message, "there is no separator \"\\t\" behind the key");
+    EXPECT_EQ(parsed.error().message, "there is no separator \"\\t\" after the key");
 }
 
 TEST(LineParser, RefusesAHeaderWithoutEquals) {

@@ -151,7 +151,7 @@ TEST_F(LogDumpTest, ReportsWhatIsDamaged) {
     EXPECT_EQ(dump({"--records", "/d/orders-0"}), ExitCode::failed);
     EXPECT_TRUE(output().contains("isvalid: false\n")) << output();
     EXPECT_TRUE(error().contains("the CRC of the batch at position 0 is wrong\n")) << error();
-    EXPECT_TRUE(error().contains("1 bytes at its end are no whole batch\n")) << error();
+    EXPECT_TRUE(error().contains("the file ends with an incomplete batch of 1 byte\n")) << error();
 }
 
 TEST_F(LogDumpTest, ComparesIndexesWithTheSegment) {
@@ -190,7 +190,7 @@ TEST_F(LogDumpTest, ShowsProducerSnapshots) {
 TEST_F(LogDumpTest, RefusesOtherFiles) {
     write("/d", "x.txt", {});
     EXPECT_EQ(dump({"/d/x.txt"}), ExitCode::failed);
-    EXPECT_TRUE(error().contains("/d/x.txt is no file of a log")) << error();
+    EXPECT_TRUE(error().contains("/d/x.txt is not a file of a log")) << error();
 }
 
 TEST_F(LogDumpTest, NamesThePathThatDoesNotExist) {

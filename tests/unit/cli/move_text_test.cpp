@@ -24,9 +24,9 @@ TEST(MoveFileTest, WrongEntriesAreNamed) {
     constexpr std::string_view good = R"({"topic":"a","partition":0,"replicas":[1],"log_dirs":["any"]})";
     EXPECT_EQ(move_file_error(good), "none");
     EXPECT_EQ(move_file_error(fmt::format("{0},{0}", good)),
-              "entry 2 of partitions: partition 0 of topic 'a' is there twice");
+              "entry 2 of partitions: partition 0 of topic 'a' is listed twice");
     EXPECT_TRUE(move_file_error(R"({"topic":"a","partition":0,"replicas":["1"]})").contains("list of broker ids"));
-    EXPECT_TRUE(move_file_error(R"({"topic":"a","partition":-1,"replicas":[1]})").contains("from 0 on"));
+    EXPECT_TRUE(move_file_error(R"({"topic":"a","partition":-1,"replicas":[1]})").contains("0 or greater"));
     EXPECT_TRUE(
         move_file_error(R"({"topic":"a","partition":0,"replicas":[1],"log_dirs":["/b"]})").contains("log_dirs"));
 }

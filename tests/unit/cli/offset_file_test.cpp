@@ -88,8 +88,8 @@ TEST(OffsetFile, ReadsTheJsonOfKafkaDeleteRecords) {
         {R"({"partitions":[{"partition":0,"offset":5}]})",
          "entry 1 of partitions: topic must be the name of a topic, but it is missing"},
         {R"({"partitions":[{"topic":"a","partition":0,"offset":5},{"topic":"a","partition":0,"offset":6}]})",
-         "entry 2 of partitions: partition 0 of topic 'a' is there twice"},
-        {R"({"partitions":["a"]})", "entry 1 of partitions: \"a\" has no topic, partition and offset"},
+         "entry 2 of partitions: partition 0 of topic 'a' is listed twice"},
+        {R"({"partitions":["a"]})", "entry 1 of partitions: \"a\" is not an object with topic, partition and offset"},
     };
     for (const auto& [text, message] : wrong) {
         const auto parsed = parse_offset_file(text);
@@ -121,7 +121,7 @@ TEST(OffsetFile, NamesLineAndValueOfWhatIsWrong) {
         {"a,0,5\nTotal,,5", "line 2: partition: '' is not a whole number"},
         {",0,5", "line 1: the name of the topic is missing, or too long"},
         {"g,a,0,5,x", "line 1: 'g,a,0,5,x' is not topic,partition,offset"},
-        {"a,0,5\n\na,0,6", "line 3: partition 0 of topic 'a' is there twice"},
+        {"a,0,5\n\na,0,6", "line 3: partition 0 of topic 'a' is listed twice"},
         {"a;0;1,500", std::string("line 1: offset: '1,500' is not a whole number") + shortened},
         {"a;0;1.500", std::string("line 1: offset: '1.500' is not a whole number") + shortened},
         {"a,0,1.23457E+11", std::string("line 1: offset: '1.23457E+11' is not a whole number") + shortened},

@@ -95,8 +95,8 @@ TEST_F(ProblemsTest, StoppedBrokerIsNamedBeforeItsPartitions) {
     const auto found = problems();
     EXPECT_EQ(found[1].partitions, (std::vector<TopicPartition>{{"t", 3}}));
     EXPECT_EQ(found[1].nodes, std::vector{NodeId(3)});
-    EXPECT_TRUE(found[1].remedy.starts_with("Start broker 3, where the data is whole.")) << found[1].remedy;
-    EXPECT_TRUE(found[2].remedy.contains("check disk")) << "it still follows the metadata";
+    EXPECT_TRUE(found[1].remedy.starts_with("Start broker 3, where the data is complete.")) << found[1].remedy;
+    EXPECT_TRUE(found[2].remedy.contains("check the disk")) << "it still follows the metadata";
     quorum->replicas[2].last_fetch_age_ms = 1'500;
     EXPECT_EQ(problems()[2].remedy, "Start broker 3; the replicas then catch up.");
 }
@@ -104,7 +104,8 @@ TEST_F(ProblemsTest, StoppedBrokerIsNamedBeforeItsPartitions) {
 TEST_F(ProblemsTest, ReplicaThatLagsOnARunningBrokerIsLookedAtThere) {
     add(partition(1, {1, 2, 3}, {1, 2}));
     ASSERT_EQ(kinds(), Kinds{"partition-under-replicated"});
-    EXPECT_TRUE(problems().front().remedy.starts_with("Broker 3 should catch up alone.")) << problems().front().remedy;
+    EXPECT_TRUE(problems().front().remedy.starts_with("Broker 3 should catch up without help."))
+        << problems().front().remedy;
 }
 
 /// A partition with fewer replicas than min.insync.replicas accepts records once all of them are in sync.
@@ -155,7 +156,8 @@ TEST_F(ProblemsTest, ControllersThatAreSilentOrBehindAreTold) {
 TEST_F(ProblemsTest, WithoutQuorumNoAdviceEndangersLastReplica) {
     add(partition(-1, {1, 2, 3}, {2}));
     quorum = failed(FailureKind::timed_out, "no answer in time");
-    EXPECT_TRUE(problems().back().remedy.starts_with("Change no volume")) << problems().back().remedy;
+    EXPECT_TRUE(problems().back().remedy.starts_with("Do not change or replace any volume"))
+        << problems().back().remedy;
 }
 
 TEST_F(ProblemsTest, RunningControllerThatIsNoVoterIsTold) {

@@ -49,31 +49,31 @@ TEST(Reset, ReckonsFromTheLogAndWhatIsCommitted) {
             {"an offset", {Target::offset, 20}, 20, ""},
             {"the first", {Target::offset, 10}, 10, ""},
             {"the end", {Target::offset, 50}, 50, ""},
-            {"behind", {Target::offset, 51}, 50, "partition 3 of topic 't': offset 51 is behind the end; taking 50"},
+            {"behind", {Target::offset, 51}, 50, "partition 3 of topic 't': offset 51 is beyond the end; using 50"},
             {"before",
              {Target::offset, 9},
              10,
-             "partition 3 of topic 't': offset 9 is before the first record; taking 10"},
+             "partition 3 of topic 't': offset 9 is before the first record; using 10"},
             {"negative",
              {Target::offset, -1},
              10,
-             "partition 3 of topic 't': offset -1 is before the first record; taking 10"},
+             "partition 3 of topic 't': offset -1 is before the first record; using 10"},
             {"forward", {Target::shift, 5}, 35, ""},
             {"back", {Target::shift, -5}, 25, ""},
             {"not at all", {Target::shift, 0}, 30, ""},
-            {"too far", {Target::shift, 21}, 50, "partition 3 of topic 't': offset 51 is behind the end; taking 50"},
+            {"too far", {Target::shift, 21}, 50, "partition 3 of topic 't': offset 51 is beyond the end; using 50"},
             {"too far back",
              {Target::shift, -21},
              10,
-             "partition 3 of topic 't': offset 9 is before the first record; taking 10"},
+             "partition 3 of topic 't': offset 9 is before the first record; using 10"},
             {"farther than numbers go",
              {Target::shift, most},
              50,
-             "partition 3 of topic 't': offset 9223372036854775807 is behind the end; taking 50"},
+             "partition 3 of topic 't': offset 9223372036854775807 is beyond the end; using 50"},
             {"the same back",
              {Target::shift, least},
              10,
-             "partition 3 of topic 't': offset -9223372036854775778 is before the first record; taking 10"},
+             "partition 3 of topic 't': offset -9223372036854775778 is before the first record; using 10"},
         },
         input_of(Offset(30)));
 }
@@ -94,7 +94,9 @@ TEST(Reset, TakesTheEndWhereNoRecordIsAsLate) {
     ResetInput input = input_of(Offset(30));
     for (const Target kind : {Target::time, Target::ago}) {
         input.at_time = no_offset;
-        expect_resets({{"none", {kind, 7}, 50,
+        expect_resets({{"none",
+                        {kind, 7},
+                        50,
                         "partition 3 of topic 't': no record has that time or a later one; using the end offset 50"}},
                       input);
         input.at_time = Offset(12);
@@ -108,7 +110,7 @@ TEST(Reset, KeepsOffsetsOfAFileWithinTheLog) {
     expect_resets({{"inside", {Target::file, 0}, 40, ""}}, input);
     input.in_file = Offset(400);
     expect_resets(
-        {{"outside", {Target::file, 0}, 50, "partition 3 of topic 't': offset 400 is behind the end; taking 50"}},
+        {{"outside", {Target::file, 0}, 50, "partition 3 of topic 't': offset 400 is beyond the end; using 50"}},
         input);
 }
 

@@ -78,7 +78,8 @@ TEST_F(StorageCheckTest, SaysWhatAFormattedDirectoryHolds) {
     const Checked checked = check();
     EXPECT_EQ(checked.code, ExitCode::ok) << checked.output;
     EXPECT_TRUE(checked.output.contains(std::string("cluster id     ") + cluster_id + "\nnode id        1\n"));
-    EXPECT_TRUE(checked.output.ends_with("This version opens it: moldau broker --config /etc/c\n")) << checked.output;
+    EXPECT_TRUE(checked.output.ends_with("This version can start on this data: moldau broker --config /etc/c\n"))
+        << checked.output;
 }
 
 TEST_F(StorageCheckTest, NamesEverySettingThatKeepsTheBrokerFromStarting) {

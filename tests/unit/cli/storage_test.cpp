@@ -109,7 +109,7 @@ TEST(FormatLevels, RefusesWhatTheBrokerWouldNotStartOn) {
     EXPECT_EQ(levels.error().code, FailureKind::invalid);
     EXPECT_TRUE(choose_levels("", {{"share.version", 2}}));
     EXPECT_EQ(choose_levels("", {{"metadata.version", 34}}).error().message,
-              "--feature metadata.version=34: levels 7 to 33 work here so far");
+              "--feature metadata.version=34: this version supports only levels 7 to 33");
     EXPECT_TRUE(choose_levels("4.0", {{"eligible.leader.replicas.version", 1}}));
     EXPECT_EQ(choose_levels("3.9", {{"eligible.leader.replicas.version", 1}}).error().message,
               "--feature eligible.leader.replicas.version=1 needs metadata.version 23 or later");

@@ -84,7 +84,7 @@ TEST_F(TopicCommandsTest, ListsWhatPatternsAndNamesStandFor) {
     EXPECT_EQ(execute(TopicList{{"orders", "nowhere"}, false}), ExitCode::not_found);
     EXPECT_TRUE(told("topic 'nowhere': it does not exist")) << terminal.error;
     EXPECT_EQ(execute(TopicList{{"x.*"}, false}), ExitCode::not_found);
-    EXPECT_TRUE(told("no topic matches 'x.*'; 'moldau topic list' shows what there is")) << terminal.error;
+    EXPECT_TRUE(told("no topic matches 'x.*'; 'moldau topic list' lists the topics")) << terminal.error;
 }
 
 TEST_F(TopicCommandsTest, DescribesOnlyTheTopicsOfAPattern) {
@@ -222,7 +222,7 @@ TopicSizes sizes_of(std::vector<PartitionFilter> filters, std::vector<std::int32
 
 TEST_F(TopicCommandsTest, OffsetsOfAPatternWithoutMatchAreNotFound) {
     EXPECT_EQ(execute(offsets_of({{"x.*", {}}})), ExitCode::not_found);
-    EXPECT_TRUE(told("no topic matches 'x.*'; 'moldau topic list' shows what there is")) << terminal.error;
+    EXPECT_TRUE(told("no topic matches 'x.*'; 'moldau topic list' lists the topics")) << terminal.error;
 }
 
 TEST_F(TopicCommandsTest, ShowsWherePartitionsBeginAndEnd) {
@@ -305,7 +305,7 @@ TEST_F(TopicCommandsTest, TrimsOnlyWhenItIsToldTo) {
         "orders          1         10         30       50       20\n"
         "orders          2         10         30       50       20\n\n";
     EXPECT_EQ(output_of(trim({{"orders", {}}}, {Trim::offset, 30, {}, {}}, false)),
-              table + "Would delete up to 60 records; --execute does.\n");
+              table + "Would delete up to 60 records; add --execute to do it.\n");
     EXPECT_TRUE(new_starts.empty());
     EXPECT_EQ(output_of(trim({{"orders", {}}}, {Trim::offset, 30, {}, {}}, true)),
               table + "Deleted up to 60 records.\n");

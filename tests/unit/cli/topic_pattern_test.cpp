@@ -25,7 +25,7 @@ TEST(TopicPattern, MatchesWholeNames) {
     EXPECT_FALSE(matches("orders.v1", "orders-v1")) << "the dot of a name is one";
     EXPECT_TRUE(matches("orders\\.v1", "orders.v1"));
     EXPECT_EQ(matcher_of("(").error().message,
-              "'(' is not a regular expression; 'logs-.*' is one, for all topics that begin with logs-");
+              "'(' is not a regular expression; for example, 'logs-.*' matches all topics that begin with logs-");
 }
 
 TEST(TopicPattern, RecognisesGlobs) {

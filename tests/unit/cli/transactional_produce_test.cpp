@@ -168,7 +168,7 @@ TEST_F(TransactionalProduceTest, InterruptAbortsTheOpenTransaction) {
     EXPECT_EQ(events.back(), "abort");
     EXPECT_EQ(std::ranges::count(events, "commit"), 1);
     EXPECT_TRUE(told("interrupted; the open transaction is aborted. Ctrl-C again ends at once\n")) << terminal.error;
-    EXPECT_TRUE(told("2 records were committed, the first ones of the input\n")) << terminal.error;
+    EXPECT_TRUE(told("2 records were committed, counted from the start of the input\n")) << terminal.error;
 }
 
 TEST_F(TransactionalProduceTest, RefusedRecordAbortsTheTransaction) {
@@ -185,7 +185,7 @@ TEST_F(TransactionalProduceTest, LineThatIsNoRecordAbortsTheTransaction) {
     terminal.input = {"k:a\nb\nk:c\n"};
     EXPECT_EQ(execute(asked), ExitCode::failed);
     EXPECT_EQ(std::ranges::count(events, "commit"), 0);
-    EXPECT_TRUE(told("standard input: line 2 is no record: ")) << terminal.error;
+    EXPECT_TRUE(told("standard input: line 2 is not a valid record: ")) << terminal.error;
 }
 
 TEST_F(TransactionalProduceTest, ExplainsAFencedCommit) {

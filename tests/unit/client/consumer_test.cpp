@@ -164,7 +164,7 @@ TEST_F(ConsumerTest, SaysWhichRecordsWereDeletedBeforeItCameToThem) {
     ASSERT_TRUE(*cli::run(shard, consumer.next())) << "offsets 4 to 7, which it had already";
     ASSERT_FALSE(*cli::run(shard, consumer.next())) << "it is at the end";
     ASSERT_EQ(notices.size(), 1U);
-    EXPECT_NE(notices[0].find("from offset 8 to 9 were deleted before they were read; going on at 10"),
+    EXPECT_NE(notices[0].find("from offset 8 to 9 were deleted before they were read; continuing at 10"),
               std::string::npos)
         << notices[0];
     cli::run(shard, consumer.finish());
@@ -179,7 +179,7 @@ TEST_F(ConsumerTest, EndsWhereItsTopicWasMadeAnew) {
     EXPECT_EQ(asked_id, TopicId(Uuid{1, 1}));
     ASSERT_FALSE(reached);
     EXPECT_EQ(reached.error().code, FailureKind::not_found);
-    EXPECT_NE(reached.error().message.find("made anew"), std::string::npos) << reached.error().message;
+    EXPECT_NE(reached.error().message.find("recreated"), std::string::npos) << reached.error().message;
 }
 
 TEST_F(ConsumerTest, TriesAgainWhereTheOffsetIsThereAfterAll) {
@@ -237,7 +237,7 @@ TEST_F(ConsumerTest, SaysOnceThatABrokerIsAwayAndThatItIsBack) {
     shard.advance(std::chrono::seconds(1));
     EXPECT_TRUE(came);
     ASSERT_EQ(notices.size(), 2U);
-    EXPECT_NE(notices[1].find("going on after 2"), std::string::npos) << notices[1];
+    EXPECT_NE(notices[1].find("continuing after 2"), std::string::npos) << notices[1];
     cli::run(shard, consumer.finish());
 }
 
@@ -257,7 +257,7 @@ TEST_F(ConsumerTest, SaysOnceThatAPartitionCannotBeServedAndThatItGoesOn) {
     shard.advance(std::chrono::seconds(1));
     EXPECT_TRUE(came);
     ASSERT_EQ(notices.size(), 2U);
-    EXPECT_NE(notices[1].find("going on after 2"), std::string::npos) << notices[1];
+    EXPECT_NE(notices[1].find("continuing after 2"), std::string::npos) << notices[1];
     cli::run(shard, consumer.finish());
 }
 

@@ -236,7 +236,7 @@ TEST_F(ProducerTest, SaysOnceWhatKeepsItFromDeliveringAndThatItGoesOn) {
     logs.errors.clear();
     cli::run(shard, producer->finish());
     ASSERT_EQ(notices.size(), 2U);
-    EXPECT_NE(notices[1].find("going on after 2"), std::string::npos) << notices[1];
+    EXPECT_NE(notices[1].find("continuing after 2"), std::string::npos) << notices[1];
 }
 
 TEST_F(ProducerTest, SaysThatABrokerDoesNotAnswerBeforeItsAnswerIsGivenUp) {

@@ -65,17 +65,17 @@ TEST(DeclaredTest, MistakeNamesLineAndCause) {
              {"topics:\n- name: a\n\x04- name: b\n", "f:3: the line has a control character"},
              {"topics:\n  name: a\n", "f:1: topics must be a list"},
              {"{\"topics\": []},\n", "f:1: unexpected character"},
-             {"```yaml\ntopics: []\n```\n", "f:1: this fence of Markdown"},
+             {"```yaml\ntopics: []\n```\n", "f:1: this Markdown code fence"},
              {"config:\n  a:\u00a05\n", "f:1: a no-break space follows a key"},
              {"topics: &a [*a]\n", "f:1: an alias refers to a value that contains it"},
              {"config:\n  a: caf\xE9\n", "f:2: this is not UTF-8"},
              {"users:\n- name: a\n  password: secret\n", "f:3: a password does not belong"},
              {"acls:\n- principal: “User:a”\n", "f:2: principal begins or ends with a typographic quote"},
              {"acls:\n- principal: a\n  topic: *\n", "f:3: the alias is not defined; quote"},
-             {"acls:\n- {principal: a, group: 'g-*', operations: Read}\n", "f:2: 'g-*' is no prefix here"},
+             {"acls:\n- {principal: a, group: 'g-*', operations: Read}\n", "f:2: 'g-*' is not read as a prefix here"},
              {"acls:\n- {principal: a, topic: t, operations: Read, permission: }\n", "f:2: permission has no value"},
              {"acls:\n- {principal: a, topic: 't-*', pattern: literal, operations: Read}\n", "f:2: no topic is called"},
-             {"acls:\n- {principal: a, topic: t, host: web, operations: Read}\n", "f:2: 'web' is no address"},
+             {"acls:\n- {principal: a, topic: t, host: web, operations: Read}\n", "f:2: 'web' is not an IP address"},
              {"groups:\n- name: {exact: a, b: c}\n", "f:2: name must be a single value"},
              {"groups:\n- name: !!binary 'a b?'\n", "f:2: a value after !!binary must be base64"},
              {"acls:\n- {principal: a, cluster: false, operations: Alter}\n", "f:2: cluster is 'false'"},
@@ -215,7 +215,8 @@ TEST(DeclaredTest, ImpossibleChangesAreProblems) {
         "topics:\n- {name: a, partitions: 1}\n- {name: b, replicas: 3}\n- {name: c.d}\n- {name: c_d}\nusers: [{name: "
         "u}]",
         "topics: [{name: a, partitions: 2}, {name: b, replicas: 1}]\nusers: []", false);
-    const std::vector<std::string> beginnings{"f:2: topic a has 2 partitions", "f:3: topic b has replicas: 1",
+    const std::vector<std::string> beginnings{"f:2: topic a has 2 partitions",
+                                              "f:3: topic b has the replication factor 1",
                                               "f:5: topic c_d collides with c.d", "f:6: user u does not exist"};
     ASSERT_EQ(result.report.problems().size(), beginnings.size());
     for (std::size_t i = 0; i < beginnings.size(); ++i)
