@@ -36,9 +36,10 @@ std::string doubt_about_syntax(std::string_view key, std::string_view value) {
     value = trimmed(value);
     if (key.contains("log.dir")) return {};  // told with the directory
     if (value.size() > 1 && value.starts_with('"') && value.ends_with('"'))
-        return fmt::format("{}: quotes belong to the value; leave them out", key);
+        return fmt::format("{}: the quotes become part of the value; leave them out", key);
     if (value.contains(" #") || value.contains("\t#"))
-        return fmt::format("{}: what follows '#' belongs to the value; a comment needs a line of its own", key);
+        return fmt::format("{}: '#' and the text after it become part of the value; a comment needs a line of its own",
+                           key);
     return {};
 }
 
@@ -62,7 +63,7 @@ std::string doubt_about_characters(std::string_view key, std::string_view value,
     const auto utf8 = as_utf8(*decoded);
     const std::u16string& meant = utf8 ? *utf8 : *decoded;
     if (const auto found = std::ranges::find_if(meant, is_invisible); found != meant.end())
-        return fmt::format("{} has the invisible character U+{:04X}, which is no blank; remove it or type it again",
+        return fmt::format("{} has the invisible character U+{:04X}, which is not a space; remove it or type it again",
                            to_utf8(meant.substr(0, meant.find(u'='))), static_cast<unsigned>(*found));
     if (!utf8) return doubt_about_syntax(key, value);
     if (!may_show)

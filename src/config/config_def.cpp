@@ -93,8 +93,10 @@ const ConfigDef* find_config(std::span<const ConfigDef> table, std::string_view 
 }
 
 const ConfigDef* find_broker_config(std::string_view name) {
-    static constexpr ConfigDef rule_part{"moldau.rule.*", ConfigType::string, nullptr, {}, Importance::low,
-                                         Dynamic::cluster_wide, Standing::works, "A part of a rule for topics."};
+    static constexpr ConfigDef rule_part{"moldau.rule.*", ConfigType::string,
+                                         nullptr,         {},
+                                         Importance::low, Dynamic::cluster_wide,
+                                         Standing::works, "One condition of a topic rule. Set by 'moldau rule set'."};
     if (is_rule_key(name)) return &rule_part;
     constexpr std::string_view prefix = "listener.name.";
     if (!name.starts_with(prefix)) return find_config(broker_configs(), name);

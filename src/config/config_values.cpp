@@ -179,7 +179,7 @@ Result<> check_text(const ConfigDef& def, std::string_view raw) {
         case Rule::offset_reset:
             if (is_offset_reset(value)) return {};
             return refuse(def, value,
-                          "it must be latest, earliest, or by_duration: with a duration such as PT1H behind it");
+                          "it must be latest, earliest, or by_duration: with a duration such as PT1H after it");
         default:
             return {};
     }

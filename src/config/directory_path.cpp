@@ -10,7 +10,7 @@ namespace {
 
 std::string_view mistake_in(std::string_view path) {
     if (path.starts_with('~')) return "'~' is not expanded; write the whole path";
-    if (path.contains('"') || path.starts_with('\'')) return "quotes belong to the name; leave them out";
+    if (path.contains('"') || path.starts_with('\'')) return "the quotes become part of the name; leave them out";
     if (path.contains(" #") || path.contains("\t#")) return "a comment needs a line of its own";
     if (path.starts_with('$') || path.starts_with('%')) return "shell variables are not expanded; write the whole path";
     if (!path.starts_with('/')) return "the path is relative to where the process starts; write the whole path";

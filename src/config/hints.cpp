@@ -47,7 +47,7 @@ std::string unknown_config_hint(std::span<const ConfigDef> table, std::string_vi
             is_for_brokers ? "log." : "");
     if (name == "advertised.host.name" || name == "advertised.port" || name == "port")
         return "; listeners and advertised.listeners have replaced it";
-    if (is_removed_config(name)) return "; Kafka 4 has removed it, so the line can go";
+    if (is_removed_config(name)) return "; Kafka 4 has removed it, so you can delete the line";
     if (!is_for_brokers && find_broker_config(name) != nullptr) return hint_for_broker_key(table, name);
     if (const std::string_view key = broker_key_of_topic_key(name); is_for_brokers && !key.empty())
         return fmt::format("; did you mean {}?", key);

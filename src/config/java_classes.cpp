@@ -19,7 +19,7 @@ struct ClassSetting {
 };
 
 constexpr std::string_view use_own_class = "remove it, or name one of Apache Kafka's own";
-constexpr std::string_view use_rules = "leave it empty, and let 'moldau rule set' make its checks";
+constexpr std::string_view use_rules = "leave it empty, and define the checks with 'moldau rule set'";
 constexpr std::string_view use_prometheus = "remove it, and let Prometheus read /metrics";
 
 constexpr ClassSetting class_settings[] = {

@@ -39,7 +39,7 @@ Result<std::vector<ListenerAddress>> parse_all(const Properties& properties, std
             return fail(Errc::invalid,
                         fmt::format("{}: '{}' is not NAME://host:port, e.g. PLAINTEXT://:9092", key, each));
         if (!names.insert(parsed->name).second)
-            return fail(Errc::invalid, fmt::format("{}: listener {} stands there twice", key, parsed->name));
+            return fail(Errc::invalid, fmt::format("{}: listener {} is listed twice", key, parsed->name));
         all.push_back(std::move(*parsed));
     }
     return all;
@@ -85,9 +85,10 @@ Result<SecurityProtocol> protocol_of(const Properties& properties, const Listene
         return parse_security_protocol(mapped_protocol(properties, each.name)) > SecurityProtocol::plaintext;
     });
     if (listeners.is_controller(name) && !is_any_secured) return SecurityProtocol::plaintext;
-    return fail(Errc::invalid, fmt::format("listeners: {0} is no security protocol; map it to one with "
-                                           "listener.security.protocol.map={0}:{1}, beside the entries that it has",
-                                           name, is_any_secured ? "SASL_SSL" : "PLAINTEXT"));
+    return fail(Errc::invalid,
+                fmt::format("listeners: {0} is no security protocol; map it to one with "
+                            "listener.security.protocol.map={0}:{1}, in addition to the existing entries",
+                            name, is_any_secured ? "SASL_SSL" : "PLAINTEXT"));
 }
 
 const ListenerAddress& ListenerSettings::told(const ListenerAddress& listener) const {

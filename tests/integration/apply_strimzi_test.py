@@ -101,7 +101,7 @@ class ForeignFilesTest(unittest.TestCase):
             "log.retention.hours": "did you mean retention.ms, in milliseconds?",
             "message.max.bytes": "did you mean max.message.bytes?",
             "num.partitions": "only brokers have",
-            "message.format.version": "the line can go",
+            "message.format.version": "you can delete the line",
         }.items():
             self.assertIn(hint, self.node.apply(resource("KafkaTopic", "t", f"{{config: {{{key}: 1}}}}"), status=USAGE))
 

@@ -22,7 +22,7 @@ TEST(DirectoryPath, IsTheSameAsInKafkaAndDoubtfulUnlessPlain) {
     EXPECT_EQ(doubt_about_path("~/data", "/here"),
               "log directory ~/data: '~' is not expanded; write the whole path. The directory is now /here/~/data");
     EXPECT_TRUE(doubt_about_path("/tmp/kraft-combined-logs", "/here").contains("many systems clear /tmp"));
-    EXPECT_TRUE(doubt_about_path("\"/data\"", "/here").contains("quotes belong to the name"));
+    EXPECT_TRUE(doubt_about_path("\"/data\"", "/here").contains("quotes become part of the name"));
     EXPECT_TRUE(doubt_about_path("$HOME/data", "/here").contains("shell variables are not expanded"));
     EXPECT_TRUE(doubt_about_path("data", "/here").contains("relative to where the process starts"));
 }
@@ -40,14 +40,14 @@ TEST(ConfigReview, Utf8ThatReadsAsLatin1IsNamedWithTheEscapesToWrite) {
 
 TEST(ConfigReview, InvisibleCharactersAreNamed) {
     const std::string told =
-        "broker.rack has the invisible character U+00A0, which is no blank; remove it or type it again";
+        "broker.rack has the invisible character U+00A0, which is not a space; remove it or type it again";
     EXPECT_EQ(warnings_on("broker.rack", "\u00a0a"), std::vector<std::string>{told});
     EXPECT_EQ(warnings_on("broker.rack", "\u00c2\u00a0a"), std::vector<std::string>{told});  // of UTF-8, as Latin-1
     EXPECT_TRUE(warnings_on("broker.rack\u00a0", "a").front().contains("U+00A0"));
 }
 
 TEST(ConfigReview, QuotesAndCommentsBehindAValueAreNamed) {
-    EXPECT_TRUE(warnings_on("process.roles", "\"broker\"").front().contains("quotes belong to the value"));
+    EXPECT_TRUE(warnings_on("process.roles", "\"broker\"").front().contains("quotes become part of the value"));
     EXPECT_TRUE(warnings_on("node.id", "1 # the first").front().contains("a comment needs a line of its own"));
     EXPECT_TRUE(warnings_on("broker.rack", "a#b").empty());
 }
