@@ -62,7 +62,7 @@ bool is_answered(const Call& call, const Result<Response>& answer, const Element
     std::vector<std::string> names;
     for (const auto& each : asked) names.push_back(name_of(each));
     const auto doubt = [&call](std::string_view subject) {
-        return fmt::format("{} of {} may be written, but was not in force within the timeout",
+        return fmt::format("{} of {} may have been written, but did not take effect within the timeout",
                            protocol::find_api(call.request.api_key)->name, subject);
     };
     write(call, doubt(listed(names)));

@@ -163,7 +163,7 @@ void Process::wait_for_signals() {
     if (!posix::is_ignored(SIGHUP)) stop_signals_.add(SIGHUP);
     stop_signals_.async_wait([this](boost::system::error_code error, int number) {
         if (error) return;
-        log::info("stopping on signal {}; another one ends at once", number);
+        log::info("stopping on signal {}; a second signal ends the process at once", number);
         shards_[0].post([this] { broker_.stop(); });
         end_on_signals(runtime::after(shards_[0].now(), posix::same_end_time));
     });

@@ -86,7 +86,7 @@ Result<> apply_overrides(const std::vector<std::string>& overrides, Properties& 
         if (each.starts_with(byte_order_mark)) each.erase(0, byte_order_mark.size());  // of a file that a script reads
         const std::size_t equals = each.find('=');
         if (equals == std::string::npos || equals == 0)
-            return fail(Errc::invalid, fmt::format("--override {}: it is key=value", each));
+            return fail(Errc::invalid, fmt::format("--override {}: it must be key=value", each));
         properties[std::string(trimmed(each.substr(0, equals)))] = each.substr(equals + 1);
     }
     return {};
@@ -110,11 +110,12 @@ Result<std::map<std::string, std::size_t>> connection_overrides(const std::strin
 std::vector<std::string> notes_on(const metadata::PropertiesReview& review) {
     std::vector<std::string> notes;
     if (!review.ignored.empty())
-        notes.push_back(
-            fmt::format("these keys have no meaning here and are ignored: {}", fmt::join(review.ignored, ", ")));
+        notes.push_back(fmt::format("these Kafka settings do not apply to Moldau and are ignored: {}",
+                                    fmt::join(review.ignored, ", ")));
     if (!review.later.empty())
-        notes.push_back(fmt::format("these keys have no effect so far, since what they are for is not there yet: {}",
-                                    fmt::join(review.later, ", ")));
+        notes.push_back(
+            fmt::format("these keys have no effect so far, because Moldau does not have their features yet: {}",
+                        fmt::join(review.later, ", ")));
     return notes;
 }
 
@@ -195,8 +196,8 @@ Result<BrokerOptions> options_of(const BrokerArguments& arguments, const std::st
     if (!arguments.config_file) {
         if (default_directory.empty() && !properties.contains("log.dirs") && !properties.contains("log.dir"))
             return fail(Errc::invalid,
-                        "neither XDG_DATA_HOME nor HOME says where the data is to be: --override log.dirs=<directory> "
-                        "does");
+                        "neither XDG_DATA_HOME nor HOME is set, so there is no default data directory; add --override "
+                        "log.dirs=<directory>");
         add_defaults(embedded(default_directory), properties);
     }
     const metadata::PropertiesReview review = metadata::review_properties(properties);

@@ -15,7 +15,7 @@ Result<runtime::Endpoint> parse_http_listener(std::string_view key, std::string_
     const int example = key == registry_listener_key ? 8081 : key == console_listener_key ? 8080 : 9644;
     if (!port || (!in_brackets && host.contains(':')) || host.contains('/'))
         return fail(Errc::invalid,
-                    fmt::format("{0}={1}: it is host:port, such as 127.0.0.1:{2}, or :{2} for all addresses", key,
+                    fmt::format("{0}={1}: it must be host:port, such as 127.0.0.1:{2}, or :{2} for all addresses", key,
                                 value, example));
     if (in_brackets) host = host.substr(1, host.size() - 2);
     return runtime::Endpoint{std::string(host), *port};

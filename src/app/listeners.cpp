@@ -34,9 +34,8 @@ std::string doubt_about_port(const ListenerOptions& listener) {
     const std::string& host = listener.advertised.host;
     if (!listener.controller && listener.advertised.port != listener.bind.port)
         return fmt::format(
-            "listener {} is on port {}, but clients are told to connect to {}:{}: that port must lead here, as by a "
-            "port "
-            "mapping, and not to another broker",
+            "listener {} is on port {}, but clients are told to connect to {}:{}: that port must lead to this broker, "
+            "for example by a port mapping, and not to another broker",
             listener.name, listener.bind.port, host, listener.advertised.port);
     return {};
 }

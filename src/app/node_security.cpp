@@ -220,7 +220,7 @@ Properties NodeSecurity::with_provided_stores(Properties file) {
     std::vector<std::string> problems = provided_stores_.refresh({host_.variable, host_.read_file});
     for (const std::string& problem : problems)
         if (std::ranges::count(provider_problems_, problem) == 0)
-            log::error("a store keeps its former value: {}", problem);
+            log::error("a key store or trust store keeps its former value: {}", problem);
     provider_problems_ = std::move(problems);
     for (const auto& [key, value] : provided_stores_.values()) file[key] = value;
     return file;

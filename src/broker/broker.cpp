@@ -167,7 +167,7 @@ Task<void> Broker::stop_service(background::Service& service) {
     const bool has_stopped = co_await stopping.close(runtime::after(first_.now(), background::storage_timeout));
     if (has_stopped) co_return;
     ending_.has_hung_threads = true;
-    log::warn("the stop goes on without {}: a call to the storage has not ended within {} s; check its mount", part,
+    log::warn("stopping without waiting for {}: a call to the storage has not ended within {} s; check its mount", part,
               background::storage_timeout.count());
 }
 

@@ -23,7 +23,7 @@ Input Input::of_query(const http::Fields& query) {
 
 Input Input::of_json(std::string_view body) {
     Result<boost::json::value> root = parse_json(body);
-    if (!root) return of_mistake("the body is no JSON: " + root.error().message);
+    if (!root) return of_mistake("the body is not JSON: " + root.error().message);
     if (!root->is_object()) return of_mistake("the body must be a JSON object");
     auto document = std::make_shared<Document>();
     document->root = std::move(*root);

@@ -38,7 +38,7 @@ ApiError check_acl(const Acl& acl, const metadata::Image& image) {
         return invalid(fmt::format("The principal '{0}' lacks its type; write User:{0}.", acl.principal));
     if (!acl.host.contains('/')) return {};
     if (!IpRange::parse(acl.host))
-        return invalid(fmt::format("'{}' is no range of addresses, such as 10.0.0.0/8.", acl.host));
+        return invalid(fmt::format("'{}' is not a range of addresses, such as 10.0.0.0/8.", acl.host));
     if (image.metadata_version() >= metadata_version_with_host_ranges) return {};
     return {protocol::ErrorCode::unsupported_version,
             fmt::format("Ranges of addresses need metadata.version {}.", metadata_version_with_host_ranges)};

@@ -38,9 +38,11 @@ ApiError check_record_checks(const std::string& topic, const Settings& settings)
         return {ErrorCode::invalid_config, fmt::format("The records of the internal topic {} have no schemas.", topic)};
     if (const std::string* takes_letters = own.find("errors.deadletterqueue.group.enable");
         checks.is_on() && takes_letters != nullptr && metadata::parse_boolean(*takes_letters))
-        return {ErrorCode::invalid_config, "A dead-letter topic cannot check schemas, because it would reject letters."};
+        return {ErrorCode::invalid_config,
+                "A dead-letter topic cannot check schemas, because it would reject dead letters."};
     if (checks.context.find_first_of(": ") != std::string::npos)
-        return {ErrorCode::invalid_config, "confluent.schema.validation.context.name has no colons or blanks; write for example .shop"};
+        return {ErrorCode::invalid_config,
+                "confluent.schema.validation.context.name must not contain colons or spaces; write for example .shop"};
     if (checks.checks_contents && !checks.is_on())
         return {ErrorCode::invalid_config,
                 "moldau.schema.content.validation=true needs confluent.key.schema.validation=true or "
@@ -86,7 +88,7 @@ ApiError check_broker(const std::string& name, const Settings& settings) {
         if (key == metadata::drained_brokers_key)
             for (const std::string& id : metadata::parse_list(value))
                 if (!parse_number<std::int32_t>(id))
-                    return {ErrorCode::invalid_config, fmt::format("{}: '{}' is no broker's id", key, id)};
+                    return {ErrorCode::invalid_config, fmt::format("{}: '{}' is not a broker id", key, id)};
         if (metadata::is_rule_key(key))
             if (const Result<> valid = metadata::check_rule_setting(key, value); !valid)
                 return {ErrorCode::invalid_config, valid.error().message};

@@ -378,7 +378,7 @@ ApiError change_settings(const metadata::Image& image, const metadata::ConfigVie
             value = changed_list(*list, current, change);
         }
         if (value && value->size() > protocol::max_text_bytes) {
-            return {ErrorCode::invalid_config, fmt::format("The value of {} has {} bytes; {} is the most.", change.key,
+            return {ErrorCode::invalid_config, fmt::format("The value of {} has {} bytes; the limit is {}.", change.key,
                                                            value->size(), protocol::max_text_bytes)};
         }
         // A broker reads its settings anew even when none changed: the files that they name may have.

@@ -33,7 +33,7 @@ std::string find_loss(const TopicConfig& before, const TopicConfig& after) {
     if (after.cleanup_compact && (after.min_compaction_lag_ms < before.min_compaction_lag_ms ||
                                   after.delete_retention_ms < before.delete_retention_ms))
         return "compaction would remove records earlier";
-    if (before.is_tiered && !after.is_tiered) return "the end of its tiering would delete its remote segments";
+    if (before.is_tiered && !after.is_tiered) return "turning off its tiered storage would delete its remote segments";
     return "";
 }
 

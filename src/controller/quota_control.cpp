@@ -24,7 +24,7 @@ std::string check_quota_entity(const QuotaEntry& entry, const QuotaEntity& entit
         if (type != "user" && type != "client-id" && type != "ip")
             return fmt::format("There is no entity type '{}'; there are user, client-id and ip.", type);
         if (name && name->empty()) return fmt::format("The name of the {} is empty.", type);
-        if (type == "ip" && entity.size() > 1) return "An ip has no quotas together with a user or client-id.";
+        if (type == "ip" && entity.size() > 1) return "A quota for an ip cannot be combined with a user or client-id.";
         if (type == "ip" && name && !IpAddress::parse(*name)) return fmt::format("'{}' is not an IP address.", *name);
     }
     return {};

@@ -367,11 +367,10 @@ ApiError add_partitions_to(const TopicControl& control, const metadata::TopicRul
     const metadata::TopicPtr topic = control.image.find_topic(request.name.view());
     if (topic == nullptr) return {ErrorCode::unknown_topic_or_partition, std::nullopt};
     if (metadata::is_broker_state(topic->name)) {
-        return {
-            ErrorCode::invalid_partitions,
-            fmt::format("What {} keeps is in the partition that a hash over their number names: with another number "
-                        "nothing of it would be found again.",
-                        topic->name)};
+        return {ErrorCode::invalid_partitions,
+                fmt::format("The partition count of {} cannot change. Brokers locate its records by a hash that "
+                            "depends on this count, so they would no longer find them.",
+                            topic->name)};
     }
     const auto before = static_cast<std::int32_t>(topic->partitions.size());
     if (request.count == before) {

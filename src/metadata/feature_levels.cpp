@@ -107,8 +107,8 @@ Result<> check_finalized_features(const Image& image, std::string_view bootstrap
         const FeatureRange* known = find_feature_range(name);
         if (known != nullptr && level < known->min_version)
             return fail(Errc::unsupported,
-                        fmt::format("The cluster has finalised the feature {} at level {}, and the lowest that works "
-                                    "here is {}. Raise it with kafka-features under Apache Kafka first.",
+                        fmt::format("The cluster has finalised the feature {} at level {}, and the lowest that Moldau "
+                                    "supports is {}. Raise it with kafka-features under Apache Kafka first.",
                                     name, level, known->min_version));
         const std::int16_t most = max_level_of(name);
         if (level <= most) continue;
@@ -123,7 +123,7 @@ Result<> check_finalized_features(const Image& image, std::string_view bootstrap
             : fmt::format("Start Apache Kafka on it, lower them with '{}', stop Apache Kafka, and start again.",
                           downgrade);
     return fail(Errc::unsupported,
-                fmt::format("The cluster has finalised features beyond what works here so far: {}. {}",
+                fmt::format("The cluster has finalised features that this version of Moldau does not support: {}. {}",
                             fmt::join(beyond, ", "), advice));
 }
 

@@ -45,11 +45,13 @@ std::string mirror_metrics(const Report& report, const TrafficByMirror& traffic)
         metrics::write_header(out, name, gauge, help);
         for (const TopicFigures& each : topics) metrics::write_sample(out, name, each.labels, value_of(each));
     };
-    by_topic("moldau_mirror_lag_records", "Offsets that the source has committed and this broker's copies have not.",
+    by_topic("moldau_mirror_lag_records",
+             "Offsets that the source has committed and this broker's mirrored partitions have not.",
              [](const TopicFigures& each) { return each.lag_records; });
-    by_topic("moldau_mirror_lag_seconds", "Age of the source's newest state that this broker's copies have committed.",
+    by_topic("moldau_mirror_lag_seconds", "How far this broker's mirrored partitions lag behind the source, in time.",
              [](const TopicFigures& each) { return static_cast<double>(each.lag_ms) / ms_per_second; });
-    by_topic("moldau_mirror_stopped_partitions", "Copies that have diverged, or stopped for another reason.",
+    by_topic("moldau_mirror_stopped_partitions",
+             "Mirrored partitions that have diverged, or stopped for another reason.",
              [](const TopicFigures& each) { return each.stopped; });
 
     const auto by_mirror = [&](std::string_view name, std::string_view help, auto counter_of) {

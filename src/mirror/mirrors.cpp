@@ -210,7 +210,8 @@ class BrokerMirrors final : public background::Service, public node::MirrorPort 
     }
 
     Task<Outcome<>> preview(const protocol::DescribeMirrorsRequest& request, Response& response) {
-        if (local_ == nullptr) co_return client::failed(client::FailureKind::unreachable, "the broker starts or stops");
+        if (local_ == nullptr)
+            co_return client::failed(client::FailureKind::unreachable, "the broker is starting or stopping");
         Sessions& sessions = shards_.front()->sessions;
         const SessionPtr local = sessions.local(*local_);
         const std::shared_ptr<const metadata::Image> image = node_.view(first_).image;

@@ -122,9 +122,9 @@ Task<Outcome<>> refresh_source(client::Session& source, std::string cluster_id,
                                std::optional<std::vector<std::string>> topics) {
     MOLDAU_CO_CHECK(co_await source.refresh(std::move(topics)));
     if (cluster_id.empty() || source.cluster().id == cluster_id) co_return Outcome<>();
-    co_return client::failed(
-        FailureKind::invalid,
-        fmt::format("the address leads to cluster {}, but the mirror's is {}", source.cluster().id, cluster_id));
+    co_return client::failed(FailureKind::invalid,
+                             fmt::format("the address leads to cluster {}, but the mirror's source is cluster {}",
+                                         source.cluster().id, cluster_id));
 }
 
 std::string obstacle_at_source(const client::TopicInfo* topic, const metadata::MirrorTopic& copy) {

@@ -131,7 +131,7 @@ void add_group_metrics(Page& page, const std::shared_ptr<const GroupNumbers>& nu
                       "Offset that a group has committed for a partition.",
                       [](const GroupStatus::Committed& committed) { return std::optional(committed.offset.value()); });
     add_offset_metric(page, numbers, detail, "moldau_group_lag",
-                      "Committed records of a partition from the offset on that a group has committed.",
+                      "Lag of a group in a partition: the records from its committed offset to the high watermark.",
                       [numbers](const GroupStatus::Committed& committed) { return numbers->lag(committed); });
 }
 

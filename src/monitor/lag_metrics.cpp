@@ -79,11 +79,12 @@ runtime::Task<void> add_lag_metrics(Page& page, node::Node& node, runtime::Shard
         [](std::string& out, std::string_view name, Labels labels, const InspectedGroup& group) {
             if (group.lag_ms) metrics::write_sample(out, name, labels, static_cast<double>(*group.lag_ms) / 1000);
         });
-    add("moldau_group_uncommitted_lag", "Records of the assigned partitions of which a group has committed no offset.",
+    add("moldau_group_uncommitted_lag",
+        "Records in a group's assigned partitions for which it has not committed any offset.",
         [](std::string& out, std::string_view name, Labels labels, const InspectedGroup& group) {
             if (group.uncommitted_records > 0) metrics::write_sample(out, name, labels, group.uncommitted_records);
         });
-    add("moldau_group_lag_cause", "1 for each cause for which a group is behind.",
+    add("moldau_group_lag_cause", "1 for each cause of a group's lag.",
         [](std::string& out, std::string_view name, Labels labels, const InspectedGroup& group) {
             for (const std::string& cause : group.causes)
                 metrics::write_sample(out, name, labels + "," + metrics::label("cause", cause), 1);

@@ -40,11 +40,11 @@ void add_process_metrics(Page& page, const posix::ProcessUsage& usage, Timestamp
     page.add("process_virtual_memory_bytes", Type::gauge, "Address space of this process.", usage.virtual_bytes);
     page.add("process_open_fds", Type::gauge, "Open files and connections.", usage.open_files);
     page.add("process_max_fds", Type::gauge, "Files and connections that may be open.", usage.max_open_files);
-    page.add("process_start_time_seconds", Type::gauge, "Start of this process, since 1970.",
+    page.add("process_start_time_seconds", Type::gauge, "Start time of this process, in seconds since 1970.",
              static_cast<double>(started_at.value()) / 1000);
     page.add("moldau_disk_read_bytes_total", Type::counter, "Bytes that this process has read from devices.",
              usage.disk_read_bytes);
-    page.add("moldau_disk_written_bytes_total", Type::counter, "Bytes that this process has written for devices.",
+    page.add("moldau_disk_written_bytes_total", Type::counter, "Bytes that this process has written to devices.",
              usage.disk_written_bytes);
     page.add("moldau_uptime_seconds", Type::gauge, "Time since the start of this process.",
              std::chrono::duration<double>(uptime).count());

@@ -221,7 +221,7 @@ void Client::State::end_call(Calls::iterator call, Buffer answer) {
 
 void Client::State::on_answer(Buffer frame) {
     const auto call = calls.find(load_big_endian<std::int32_t>(frame.data()));
-    if (call == calls.end() || !call->second.is_answered) return close("it answered what was not asked");
+    if (call == calls.end() || !call->second.is_answered) return close("it sent a response that matches no request");
     end_call(call, std::move(frame));
 }
 

@@ -13,10 +13,11 @@ std::string ConnectionSlots::exceeded_limit(const std::string& host) const {
     const auto found = clients_by_host_.find(host);
     const std::size_t count = found == clients_by_host_.end() ? 0 : found->second;
     if (count >= limit_of(host))
-        return fmt::format("{} are open, as many as max.connections.per.ip (or its overrides) allows", count);
+        return fmt::format("{} open, as many as max.connections.per.ip (or its overrides) allows",
+                           counted(count, "connection is", "connections are"));
     if (clients_.size() >= options_.max_connections)
-        return fmt::format("{} are open, as many as max.connections or the limit of descriptors (ulimit -n) allows",
-                           clients_.size());
+        return fmt::format("{} open, as many as max.connections or the limit of descriptors (ulimit -n) allows",
+                           counted(clients_.size(), "connection is", "connections are"));
     return {};
 }
 

@@ -17,7 +17,8 @@ std::optional<std::string> RefusalLog::admit(runtime::TimePoint now, std::string
     }
     ++written_;
     if (left_out_ > 0)
-        line += fmt::format(" ({} refused connections before it are not listed)", std::exchange(left_out_, 0));
+        line += fmt::format(" ({} not listed)", counted(std::exchange(left_out_, 0), "earlier refused connection is",
+                                                        "earlier refused connections are"));
     return line;
 }
 

@@ -3,6 +3,7 @@
 
 #include <fmt/ranges.h>
 
+#include <moldau/base/plural.h>
 #include <moldau/node/event_log.h>
 
 namespace moldau::node {
@@ -75,7 +76,8 @@ void EventLog::flush(runtime::TimePoint now) {
         entry.is_held_back = false;
     }
     if (omitted_ > 0 && !was_flooded)
-        log::info("{} more changes of partitions are shown only at the log level DEBUG", std::exchange(omitted_, 0));
+        log::info("{} shown only at the log level DEBUG",
+                  counted(std::exchange(omitted_, 0), "more partition change is", "more partition changes are"));
 }
 
 runtime::TimePoint EventLog::next_flush() const {

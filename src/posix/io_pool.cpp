@@ -60,7 +60,7 @@ void IoPool::start_another() {
         lacks_threads_ = false;
     } catch (const std::system_error& error) {
         if (!std::exchange(lacks_threads_, true))
-            log::warn("the system gives no further thread ({}): {} of {} wait for the disk", error.what(),
+            log::warn("cannot start another thread for disk I/O ({}); continuing with {} of {}", error.what(),
                       threads_.size(), max_threads_);
     }
 }

@@ -7,6 +7,7 @@
 #include <fmt/ranges.h>
 
 #include <moldau/base/log.h>
+#include <moldau/base/plural.h>
 #include <moldau/metrics/shard_metrics.h>
 
 #include "block_cache.h"
@@ -157,11 +158,10 @@ void PosixShard::end_turn(TimePoint begin, unsigned pieces) {
     if (took <= slow_turn_limit_) return;
     std::set<std::string_view> names(turn.names.begin(), turn.names.end());
     names.erase("");
-    log::at(
-        took > 10 * slow_turn_limit_ ? log::Level::warn : log::Level::debug,
-        "{} was kept from other work for {} ms by one turn of {} piece(s) of work, with {} ms of processor time{}{}",
-        name_, milliseconds_of(took), pieces, milliseconds_of(processor_time), names.empty() ? "" : ": ",
-        fmt::join(names, ", "));
+    log::at(took > 10 * slow_turn_limit_ ? log::Level::warn : log::Level::debug,
+            "{} was kept from other work for {} ms by one turn of {} of work, with {} ms of processor time{}{}", name_,
+            milliseconds_of(took), counted(pieces, "piece"), milliseconds_of(processor_time), names.empty() ? "" : ": ",
+            fmt::join(names, ", "));
 }
 
 void PosixShard::run() {

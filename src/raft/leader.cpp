@@ -81,7 +81,7 @@ class Leader final : public Role {
 
     RolePtr resign(Context& context, Standing standing) override {
         if (standing == Standing::again) return resign_because(context, log::Level::warn, "it cannot write");
-        return resign_because(context, log::Level::info, "it stops in order", standing);
+        return resign_because(context, log::Level::info, "it is shutting down", standing);
     }
 
     Result<> upgrade_kraft_version(Context& context, bool validate_only, Now now) override {

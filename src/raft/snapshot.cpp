@@ -93,7 +93,7 @@ Result<bool> SnapshotReader::next(protocol::BatchView& batch) {
             return fail(Errc::corrupt,
                         fmt::format("the batch at offset {} has a wrong CRC", parsed.batch.base_offset()));
         }
-        if (footer_) return fail(Errc::corrupt, "a batch behind the snapshot's footer");
+        if (footer_) return fail(Errc::corrupt, "a batch after the snapshot's footer");
         read_ += parsed.size_bytes;
         if (!parsed.batch.is_control()) {
             if (!header_) return fail(Errc::corrupt, "a data batch before the snapshot's header");
@@ -130,7 +130,7 @@ Result<> SnapshotReader::take_control(const protocol::BatchView& batch) {
 Result<> SnapshotReader::finish() const {
     if (!footer_) return fail(Errc::corrupt, "the snapshot ends before its footer");
     if (read_ != pending_.size()) {
-        return fail(Errc::corrupt, fmt::format("{} bytes behind the snapshot's footer", pending_.size() - read_));
+        return fail(Errc::corrupt, fmt::format("{} bytes after the snapshot's footer", pending_.size() - read_));
     }
     return {};
 }

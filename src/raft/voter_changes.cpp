@@ -136,8 +136,9 @@ VoterChanges::Outcome VoterChanges::remove(Context& context, const Role& leader,
     const Voter* voter = context.voters().find(request.voter_id);
     const ReplicaKey key{request.voter_id, request.voter_directory_id};
     if (voter == nullptr || voter->key != key || context.voters().size() == 1)
-        return Refusal{ErrorCode::voter_not_found,
-                       fmt::format("node {} with directory {} is no voter, or the last one", key.id, key.directory_id)};
+        return Refusal{
+            ErrorCode::voter_not_found,
+            fmt::format("node {} with directory {} is not a voter, or is the last voter", key.id, key.directory_id)};
     const VoterSet remaining = context.voters().without(key.id);
     // The new set counts once it is appended. If it cannot commit its own record, the quorum is lost for good.
     const MonotonicMs since = now.monotonic - context.timing().fetch_timeout_ms * 3 / 2;

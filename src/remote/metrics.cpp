@@ -59,7 +59,7 @@ std::string remote_metrics(const LogReports& logs, const BucketTraffic& traffic,
     by_topic("moldau_remote_backlog_bytes", "Bytes of closed segments that this broker has yet to copy.",
              &TopicTotals::backlog_bytes);
     by_topic("moldau_remote_failing_seconds",
-             "Longest time for which a replica has failed to copy, release, delete or read.",
+             "Longest time for which a replica has failed to copy, release, delete or read tiered segments.",
              &TopicTotals::failing_seconds);
     by_topic("moldau_remote_gaps", "Replicas with offsets that are neither local nor in a known remote segment.",
              &TopicTotals::gaps);
@@ -80,8 +80,8 @@ std::string remote_metrics(const LogReports& logs, const BucketTraffic& traffic,
     single("moldau_remote_backup_omitted_entries", gauge,
            "Groups and schemas that are too large for this broker's last backup.",
            static_cast<std::uint64_t>(backup.left_out_count));
-    single("moldau_remote_backup_size_bytes", gauge, "Size of the packs with the records of this broker's last backup.",
-           backup.pack_bytes);
+    single("moldau_remote_backup_size_bytes", gauge,
+           "Size of the objects (packs) that hold the records of this broker's last backup.", backup.pack_bytes);
 
     constexpr std::string_view failures = "moldau_remote_failures_total";
     constexpr std::array<std::string_view, 4> operations{"upload", "download", "removal", "backup"};

@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include <moldau/base/log.h>
+#include <moldau/base/plural.h>
 #include <moldau/base/utc.h>
 #include <moldau/config/config_def.h>
 #include <moldau/config/group_principals.h>
@@ -53,8 +54,8 @@ class ProviderKeys {
 
     void refresh_and_log() {
         if (const Result<> refreshed = refresh(); !refreshed)
-            log::warn("{}; tokens are checked with the {} keys that are known", refreshed.error().message,
-                      keys()->size());
+            log::warn("{}; tokens are checked with the {}", refreshed.error().message,
+                      counted(keys()->size(), "known key"));
     }
 
  private:

@@ -85,7 +85,7 @@ std::string_view order_damage(const protocol::BatchView& batch, Offset base, Off
     // Each before what it keeps from overflowing.
     if (batch.base_offset() < std::max(base, next) || batch.last_offset_delta() < 0 ||
         batch.base_offset() - base > INT32_MAX || batch.last_offset() - base > INT32_MAX)
-        return "the offsets do not follow";
+        return "the offsets do not follow those of the previous batch";
     return {};
 }
 

@@ -46,7 +46,8 @@ Result<std::vector<std::vector<std::string_view>>> decode_checkpoint(std::string
     // Apache Kafka leaves an empty file where it has never had an entry.
     if (text.empty()) return std::vector<std::vector<std::string_view>>{};
     const std::string_view version = take_line(text);
-    if (version != "0") return fail(Errc::invalid, fmt::format("version '{}' of a checkpoint; 0 is known", version));
+    if (version != "0")
+        return fail(Errc::invalid, fmt::format("version '{}' of a checkpoint; only version 0 is supported", version));
     const std::string_view count_line = take_line(text);
     const auto count = parse_integer(count_line);
     if (!count || *count < 0) return fail(Errc::invalid, fmt::format("'{}' is not a count of entries", count_line));

@@ -27,7 +27,8 @@ void IndexFile::start_empty() {
 
 Result<> IndexFile::adopt(std::uint64_t size_bytes) {
     if (size_bytes % entry_size_ != 0)
-        return fail(Errc::corrupt, fmt::format("{} has {} bytes, no multiple of {}", path_, size_bytes, entry_size_));
+        return fail(Errc::corrupt,
+                    fmt::format("{} has {} bytes, which is not a multiple of {}", path_, size_bytes, entry_size_));
     count_ = written_ = size_bytes / entry_size_;
     in_memory_ = false;
     first_key_.reset();

@@ -5,6 +5,7 @@
 #include <moldau/base/assert.h>
 #include <moldau/base/crc32c.h>
 #include <moldau/base/log.h>
+#include <moldau/base/plural.h>
 #include <moldau/storage/journal_replay.h>
 #include <moldau/storage/log_directory.h>
 #include <moldau/storage/saved_tail.h>
@@ -55,18 +56,19 @@ bool has_all(const OffsetsByPartition& offsets, const OffsetsByPartition& some) 
 
 void report_replay(const std::string& directory, const JournalSummary& replayed) {
     if (replayed.incomplete > 0) {
-        log::error("{}. {} partitions may lack acknowledged records, and are marked with the file {}", replayed.damage,
-                   replayed.incomplete, incomplete_file_name);
+        log::error("{}. {} may lack acknowledged records; each is marked with the file {}", replayed.damage,
+                   counted(replayed.incomplete, "partition"), incomplete_file_name);
     } else if (!replayed.damage.empty()) {
         log::warn("{}. The intact entries are replayed, and no segment seems to lack records. Check the disk",
                   replayed.damage);
     }
     if (!replayed.unrestored.empty()) {
-        log::error("{} is full: {} of the {} partitions in the journal stay offline until there is room for {} bytes",
-                   directory, replayed.unrestored.size(), replayed.partitions, replayed.missing_bytes);
+        log::error("{} is full: {} of the {} in the journal will stay offline until there is room for {} bytes",
+                   directory, replayed.unrestored.size(), counted(replayed.partitions, "partition"),
+                   replayed.missing_bytes);
     } else if (replayed.partitions > 0) {
-        log::info("{}: replayed {} bytes of {} partitions from the journal; {} were missing in their segments",
-                  directory, replayed.bytes, replayed.partitions, replayed.missing_bytes);
+        log::info("{}: replayed {} bytes of {} from the journal; {} bytes were missing in the segments", directory,
+                  replayed.bytes, counted(replayed.partitions, "partition"), replayed.missing_bytes);
     }
 }
 
@@ -98,7 +100,7 @@ Result<> LogDirectory::load() {
     auto first_dirty = read_offset_checkpoint(disk_, path_of(cleaner_offsets_file_name));
     if (!first_dirty && first_dirty.error().code != Errc::invalid)
         return std::unexpected(std::move(first_dirty).error());
-    if (!first_dirty) log::warn("{}; it is made anew", first_dirty.error().message);
+    if (!first_dirty) log::warn("{}; it is recreated", first_dirty.error().message);
     if (first_dirty) at_start_.first_dirty = std::move(*first_dirty);
     written_ = at_start_;
     MOLDAU_CHECK(load_clean_marker());
@@ -343,13 +345,13 @@ bool LogDirectory::give_up_spare_file() {
         was_there = given_up;
         return {};
     });
-    if (!done) log::warn("the spare file stays: {}", done.error().message);
+    if (!done) log::warn("the spare file cannot be deleted: {}", done.error().message);
     return done && was_there;
 }
 
 void LogDirectory::lend_spare_file() {
     const Result<> lent = change([&] { return spare_file_.lend_half(); });
-    if (!lent) log::warn("the spare file stays: {}", lent.error().message);
+    if (!lent) log::warn("the spare file cannot be deleted: {}", lent.error().message);
 }
 
 Result<> LogDirectory::keep_spare_file() {

@@ -107,7 +107,7 @@ Result<> LogLoader::prepare_directory() {
 
 std::string LogLoader::must_be_there(Offset first) const {
     return fmt::format(
-        "offsets {} to {} must be there, as {} has it", first, required_end() - 1,
+        "offsets {} to {} must be there according to {}", first, required_end() - 1,
         options_.high_watermark == required_end() ? high_watermarks_file_name : recovery_points_file_name);
 }
 
@@ -120,8 +120,9 @@ Result<> LogLoader::load_identity() {
         return write_partition_metadata(stored_.disk, stored_.directory, *log_.topic_id_);
     }
     if (log_.topic_id_ && *log_.topic_id_ != *stored)
-        return fail(Errc::invalid, fmt::format("{} is of topic id {}, not {}: the topic was made anew; move it away",
-                                               stored_.directory, *stored, *log_.topic_id_));
+        return fail(Errc::invalid,
+                    fmt::format("{} has topic id {}, not {}: the topic was recreated; move the directory away",
+                                stored_.directory, *stored, *log_.topic_id_));
     log_.topic_id_ = *stored;
     return {};
 }
@@ -259,7 +260,7 @@ Result<> LogLoader::adopt_closed(Offset base, const Files& files, Offset next_ba
 }
 
 Result<Offset> LogLoader::rebuild_indexes(Segment& segment) {
-    log::warn("{}: an index is missing or damaged; both are made anew", segment.path(suffix::log));
+    log::warn("{}: an index is missing or damaged; both are recreated", segment.path(suffix::log));
     segment.reset_indexes();
     MOLDAU_TRY(end, segment.note_from(0, log_.config_.index_interval_bytes, stored_.scratch));
     MOLDAU_CHECK(segment.finish_indexes());
@@ -292,12 +293,11 @@ Result<> LogLoader::check_follows(Segment& segment, Offset end, Offset next_base
         if (log_.config_.cleanup_compact || gaps_are_noted_) return {};
         MOLDAU_TRY(sparse, segment.has_gaps(stored_.scratch));
         if (sparse) return {};
-        what = "what follows is missing";
+        what = "the records in between are missing";
     }
     return refuse(
-        {Errc::corrupt, fmt::format("{} at position {}: the file ends at offset {}, the next segment begins at {}: "
-                                    "{} (where compaction took the records, let cleanup.policy be "
-                                    "compact,delete)",
+        {Errc::corrupt, fmt::format("{} at position {}: the file ends at offset {}, the next segment begins at {}: {} "
+                                    "(if compaction removed the records, set cleanup.policy to compact,delete)",
                                     segment.path(suffix::log), segment.size_bytes(), end, next_base, what)});
 }
 
@@ -315,12 +315,15 @@ Result<> LogLoader::check_log_start() {
     if (options_.log_start_is_exact && required_end() > options_.log_start)
         return refuse(
             {Errc::corrupt,
-             fmt::format("{} begins at offset {}, and the log at {}, as {} has it: what is between is missing",
-                         stored_.path_of(offset_file_name(first, suffix::log)), first, options_.log_start,
-                         log_starts_file_name)});
+             fmt::format(
+                 "{} begins at offset {}, but the log starts at {} according to {}: the records in between are missing",
+                 stored_.path_of(offset_file_name(first, suffix::log)), first, options_.log_start,
+                 log_starts_file_name)});
     if (options_.log_start.value() > 0)
-        log::warn("{} begins at offset {}, {} was noted: what is between went by retention since, or is missing",
-                  stored_.directory, first, options_.log_start);
+        log::warn(
+            "{} begins at offset {}, but the checkpoint says {}: retention has since deleted the records in between, "
+            "or they are missing",
+            stored_.directory, first, options_.log_start);
     return {};
 }
 
@@ -328,7 +331,7 @@ Result<> LogLoader::check_log_start() {
 // retention deletes them once more.
 void LogLoader::keep_what_is_there() {
     const Offset first = std::max(stored_.segments.front()->base(), whole_from_);
-    log::error("{}: the noted log start {} lies behind the log's end {}, and is not believed: the log begins at {}",
+    log::error("{}: the checkpointed log start {} is beyond the log's end {}, and is ignored: the log begins at {}",
                stored_.directory, log_.log_start_, log_.log_end_, first);
     log_.log_start_ = first;
 }

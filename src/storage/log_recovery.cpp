@@ -24,8 +24,10 @@ Result<> LogLoader::check_nothing_lost(const Segment& segment, std::uint64_t pos
 // tail.
 Result<> LogLoader::note_gap(Offset next_base) {
     has_gap_ = true;
-    log::warn("{}: there is nothing between the offsets {} and {}: compaction has taken it, or a segment is missing",
-              stored_.directory, next_, next_base);
+    log::warn(
+        "{}: there is nothing between the offsets {} and {}: compaction has removed the records, or a segment is "
+        "missing",
+        stored_.directory, next_, next_base);
     if (std::exchange(gaps_are_noted_, true)) return {};
     return synced(runtime::write_atomically(stored_.disk, stored_.path_of(gaps_file_name), {}));
 }

@@ -39,8 +39,9 @@ Result<std::optional<Expiry>> LogRetention::find_expired(Timestamp now, Offset h
     if (count == 0 && checkpoint_refused_) {
         MOLDAU_TRY(would_go, scan.list_expired(now, high_watermark));
         if (would_go.count > 0)
-            return fail(checkpoint_refused_->code, fmt::format("{}: no checkpoint, which must come first: {}",
-                                                               files_.directory, checkpoint_refused_->message));
+            return fail(checkpoint_refused_->code,
+                        fmt::format("{}: retention must write a checkpoint before it deletes segments, but cannot: {}",
+                                    files_.directory, checkpoint_refused_->message));
     }
     if (count == 0) return std::nullopt;
     if (count == files_.segments.size()) MOLDAU_CHECK(log_.roll(now));

@@ -21,20 +21,21 @@ Result<MetaProperties> decode_meta_properties(std::string_view text) {
     };
     if (value("version") == "0") return fail(Errc::invalid, std::string(advice_on_zookeeper_directory));
     if (value("version") != "1")
-        return fail(Errc::invalid,
-                    fmt::format("version '{}' of meta.properties; 1 is known", value("version").value_or("")));
+        return fail(Errc::invalid, fmt::format("version '{}' of meta.properties; only version 1 is supported",
+                                               value("version").value_or("")));
     MetaProperties out;
     const auto node = value("node.id");
     const auto node_id = node ? parse_integer(*node) : std::nullopt;
     if (!node_id || *node_id < 0 || *node_id > INT32_MAX)
-        return fail(Errc::invalid, fmt::format("node.id '{}' of meta.properties is no node id", node.value_or("")));
+        return fail(Errc::invalid, fmt::format("node.id '{}' of meta.properties is not a node id", node.value_or("")));
     out.node_id = NodeId(static_cast<std::int32_t>(*node_id));
     if (!value("cluster.id")) return fail(Errc::invalid, "meta.properties has no cluster.id");
     out.cluster_id = *value("cluster.id");
     if (const auto directory = value("directory.id")) {
         out.directory_id = Uuid::parse(*directory);
         if (!out.directory_id)
-            return fail(Errc::invalid, fmt::format("directory.id '{}' of meta.properties is no id", *directory));
+            return fail(Errc::invalid,
+                        fmt::format("directory.id '{}' of meta.properties is not a valid id", *directory));
     }
     return out;
 }

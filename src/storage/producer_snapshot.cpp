@@ -111,7 +111,8 @@ Result<> ProducerState::decode_snapshot(ByteView file, Offset end) {
     if (file.size() < entries_position) return fail(Errc::corrupt, "a producer snapshot that ends in its header");
     protocol::Reader reader(file);
     if (const auto found = reader.integer<std::int16_t>(); found != version)
-        return fail(Errc::corrupt, fmt::format("version {} of a producer snapshot; 1 is known", found));
+        return fail(Errc::corrupt,
+                    fmt::format("version {} of a producer snapshot; only version 1 is supported", found));
     const ProducerSnapshot snapshot = ProducerSnapshot::decode(reader, version);
     if (const auto finished = reader.finish("producer snapshot"); !finished)
         return fail(Errc::corrupt, finished.error().message);

@@ -36,7 +36,7 @@ Result<> SpareFile::lend_half() {
     const std::uint64_t half = size_on(space) / 2;
     if (space.free_bytes >= half || size <= half) return {};
     is_whole_ = false;
-    log::warn("the disk of {} is full: half of {} is given up for metadata", directory_, name);
+    log::warn("the disk of {} is full: half of {} is released to make room for metadata", directory_, name);
     Result<> cut = (*file)->truncate(half);
     if (cut) cut = (*file)->sync();  // a journal may give blocks to others only once it is written
     return !cut && is_shortage(cut.error()) ? Result<>() : cut;
@@ -71,7 +71,10 @@ Result<bool> SpareFile::give_up() {
     if (!removed) return std::unexpected(std::move(removed).error());
     if (auto synced = disk_.sync_directory(directory_); !synced && !is_shortage(synced.error()))
         return std::unexpected(std::move(synced).error());
-    log::warn("the disk of {} is full: {} is given up for the notes that let old segments go", directory_, name);
+    log::warn(
+        "the disk of {} is full: {} is deleted to make room for the checkpoints that retention must write before it "
+        "deletes segments",
+        directory_, name);
     return true;
 }
 

@@ -17,7 +17,7 @@ Error column_error(Error error, const std::string& id, bool is_key) {
     error = std::move(error).within("schema " + id);
     if (error.code == Errc::unsupported)
         error.message += is_key ? ". Without moldau.table.key.mode the keys stay bytes"
-                                : ". Another moldau.table.name with moldau.table.mode=bytes takes all records";
+                                : ". To copy all records, set another moldau.table.name with moldau.table.mode=bytes";
     // Otherwise the catalog's error would make a bad row.
     if (error.code == Errc::corrupt || error.code == Errc::not_found) error.code = Errc::io;
     return error;

@@ -75,7 +75,7 @@ class FieldCheck {
     Result<> check_subject(const schema::Framed& framed) {
         accepted_id_.reset();
         if (findings_.ids.size() == max_schemas_in_batch && !findings_.ids.contains(framed.id))
-            return reject(fmt::format("passes the limit of {} schemas in one batch", max_schemas_in_batch));
+            return reject(fmt::format("exceeds the limit of {} schemas in one batch", max_schemas_in_batch));
         findings_.ids.insert(framed.id);
         const auto found = known_.find(framed.id);
         if (found == known_.end() || found->second->subjects.empty())

@@ -111,7 +111,8 @@ Task<void> ShardChecker::decide(std::span<api::CheckedBatch> batches, api::Check
         if (!findings) findings = co_await examine(batch, max_bytes, request, outage);
         if (findings->outcome.error != ErrorCode::message_too_large) decided_bytes += co_await validate(batch, request);
         if (findings->outcome.error == ErrorCode::message_too_large && max_bytes < max_checked_batch_bytes)
-            findings->outcome.message = "the batches of the request decompress to too much together; send less at once";
+            findings->outcome.message =
+                "the batches of the request are too large together after decompression; send less at once";
         left.decompressed_bytes -= std::min(left.decompressed_bytes, findings->bytes);
         decided_bytes += findings->bytes;
         finish_errors(*findings, request, left.record_errors);

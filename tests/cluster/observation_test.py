@@ -95,8 +95,8 @@ class ObservationTest(unittest.TestCase):
             controller, survivor, victim = cluster.nodes
             cluster.create_topic("t", 2)
             victim.stop()
-            wait_for_log(controller, "info +broker 3 is fenced, because it stops in order")
-            wait_for_log(controller, r"info +t-\d: leader 3 -> 2, .*because broker 3 stops in order")
+            wait_for_log(controller, "info +broker 3 is fenced, because it is shutting down cleanly")
+            wait_for_log(controller, r"info +t-\d: leader 3 -> 2, .*because broker 3 is shutting down cleanly")
             # A second follows in which the controller finds the port closed.
             waited = run("cluster", "health", "--wait", "1s", "-b", address(controller), check=False)
             self.assertEqual(waited.returncode, 1)

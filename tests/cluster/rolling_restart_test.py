@@ -18,7 +18,7 @@ ORDERLY_END = (0, 143)  # 143: a JVM after SIGTERM
 
 def count_handovers(cluster, node):
     """Returns how often Moldau's controllers have logged an orderly stop of the node."""
-    line = f"broker {node.id} is fenced, because it stops in order"
+    line = f"broker {node.id} is fenced, because it is shutting down cleanly"
     return sum(each.log_path.read_text().count(line) for each in cluster.controllers)
 
 

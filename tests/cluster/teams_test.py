@@ -97,7 +97,7 @@ class TeamsTest(unittest.TestCase):
         site.run("topic", "create", "_schemas", "--replica-assignment", 2, "-c", "cleanup.policy=compact")
         registry.register("t-value", avro_record("r"))
         site.run("topic", "create", "t", "--replica-assignment", 1, "-c", "confluent.value.schema.validation=true")
-        cluster.node(1).wait_for_log("loaded 1 schemas")
+        cluster.node(1).wait_for_log("loaded 1 schema in")
         cluster.wait_until_in_sync("t")
         connection = self.enterContext(wire.Connection(cluster.node(1).port))
         for number in range(20):

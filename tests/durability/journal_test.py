@@ -55,7 +55,7 @@ class Journal(unittest.TestCase):
         self.broker.start()
         self.broker.stop()
         self.assertEqual(self.segment.read_bytes(), whole)
-        self.assertIn("of 1 partitions from the journal", self.broker.log_path.read_text())
+        self.assertIn("of 1 partition from the journal", self.broker.log_path.read_text())
         self.assertEqual(list(self.broker.data.rglob("*moldau-journal-*")), [])
 
     def damage_journal(self):

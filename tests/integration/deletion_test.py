@@ -138,7 +138,7 @@ class LeftoversTest(Deleting):
         # A backup that is being written has such a file for a moment.
         processes.wait_until(lambda: self.findings() == {old: "temporary", young: "temporary"}, "both files")
         self.restart()
-        integration.wait_for_log(self.node, "temporary files of killed writers are removed")
+        integration.wait_for_log(self.node, "of killed writers from the store")
         processes.wait_until(lambda: self.findings() == {young: "temporary"}, "only the young file")
 
 

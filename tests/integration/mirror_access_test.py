@@ -93,7 +93,7 @@ class AccessTest(unittest.TestCase):
             target.wait_for("dr", "u", phase="copying")
         self.assertNotIn("User:app", target.run("acl", "list"))
         self.assertIn("ACLs are not copied", target.run("mirror", "describe", "dr"))
-        self.assertIn("ACLs are missing", target.rejects("mirror", "promote", "dr", "--execute"))
+        self.assertIn("that the source lacks", target.rejects("mirror", "promote", "dr", "--execute"))
         target.run("mirror", "alter", "dr", "--acls", "", "--execute")
         target.run("mirror", "promote", "dr", "--execute")
 
@@ -106,7 +106,7 @@ class AccessTest(unittest.TestCase):
         target.run("mirror", "create", "dr", "--topics", "t", "--acls", "User:app", "--execute")
         target.run("mirror", "pause", "dr", "--execute")
         source.run("acl", "revoke", "app", "--all")
-        self.assertIn("1 are only here", target.attempt("mirror", "verify", "dr").stdout)
+        self.assertIn("has 1 ACL that the source lacks", target.attempt("mirror", "verify", "dr").stdout)
         self.assertIn("ACLs are not copied", target.attempt("cluster", "health").stdout)
         target.run("mirror", "resume", "dr", "--execute")
         target.run("mirror", "verify", "dr")

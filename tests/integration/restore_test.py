@@ -150,7 +150,7 @@ class RestoreTest(RestoringTest):
         owner = f"--backup={first['name'].split('/')[0]}"
         plan = site.json(*self.restore, owner, "--execute")
         self.assertEqual([each["topic"] for each in plan["omissions"]], ["late"])
-        self.assertRegex("\n".join(plan["notes"]), "return empty.*: plain")
+        self.assertRegex("\n".join(plan["notes"]), "restored empty.*: plain")
         site.run(*self.restore, owner, "--topics", "late", "--execute")
         self.assertEqual(site.read("late"), RECORDS)
 
@@ -166,7 +166,7 @@ class RestoreTest(RestoringTest):
         self.assertEqual(count, 1)
         path.write_text(json.dumps(backup))
         _, site, _ = self.start()
-        self.assertIn("tiered and not compacted", "\n".join(site.json(*self.restore, "--execute")["notes"]))
+        self.assertIn("tiered topic without compaction", "\n".join(site.json(*self.restore, "--execute")["notes"]))
         self.assertEqual(site.read("t"), RECORDS)
 
     def test_backup_of_version_1_is_restored(self):

@@ -105,7 +105,7 @@ class TenantsTest(unittest.TestCase):
     def test_check_ends_at_the_requests_limit_of_decompression(self):
         self.create(VALUES, partitions=20)
         record = framed(self.registry.register("t-value", '"bytes"'), bytes(60 << 20))
-        self.assertEqual(self.response_to(repeated(record), 20).count(b"too much together"), 3)
+        self.assertEqual(self.response_to(repeated(record), 20).count(b"too large together"), 3)
         integration.wait_for_log(self.node, "topic t rejects a batch of User:alice")
         alice, small = self.connect("alice"), wire.record_batch([record[:6]])
         self.assertEqual([alice.produce("t", small, partition=index) for index in range(20)], [1] * 17 + [0] * 3)

@@ -208,7 +208,7 @@ class OpenedByTheOther(unittest.TestCase):
         broker = moldau_broker.MoldauBroker(directory=kafka.directory, ports=(kafka.port, kafka.controller_port))
         self.addCleanup(broker.close)
         broker.start()
-        self.assertIn("the cluster has 1 ACLs", broker.log_path.read_text())
+        self.assertIn("the cluster has 1 ACL,", broker.log_path.read_text())
         broker.stop()
 
 

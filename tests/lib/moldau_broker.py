@@ -87,7 +87,7 @@ class MoldauBroker:
         status = self.server.stop()
         if status != 0:
             raise RuntimeError(f"moldau ended with status {status} after SIGTERM:\n{self.server.tail()}")
-        if any("the stop goes on without" in line for line in self.server.lines()):
+        if any("stopping without waiting for" in line for line in self.server.lines()):
             raise RuntimeError(f"a part of moldau did not stop:\n{self.server.tail()}")
 
     def kill(self):

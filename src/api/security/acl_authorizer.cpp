@@ -34,7 +34,7 @@ AclDecision decide_access(const security::AclSettings& settings, const metadata:
     if (!settings.is_enforced) return {true, "ACLs are off"};
     const auto is_super = [&settings](std::string_view principal) { return settings.super_users.contains(principal); };
     if (is_super(access.principal) || std::ranges::any_of(access.groups, is_super)) return {true, "super user"};
-    if (image.metadata_version() == 0) return {false, "only super users pass until the ACLs are loaded"};
+    if (image.metadata_version() == 0) return {false, "only super users have access until the ACLs are loaded"};
     const auto decide_instead = [&](Operation operation, ResourceType type, std::string_view name) {
         return decide_access(settings, image, {access.principal, access.host, operation, type, name, access.groups});
     };

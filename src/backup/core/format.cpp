@@ -8,6 +8,7 @@
 #include <moldau/base/base64.h>
 #include <moldau/base/json.h>
 #include <moldau/base/json_reader.h>
+#include <moldau/base/plural.h>
 
 namespace moldau::backup {
 namespace {
@@ -366,15 +367,17 @@ std::string Backup::describe_lack() const {
                         lagging.size() > max_named ? fmt::format(" and {} more", lagging.size() - max_named) : ""));
     if (!unfinished.empty()) {
         const auto& [name, origin] = *unfinished.begin();
-        reasons.push_back(fmt::format("it lacks {} topics that were being restored, such as '{}'{}", unfinished.size(),
-                                      name, origin.empty() ? "" : " from the backup " + origin));
+        reasons.push_back(fmt::format("it lacks {} being restored, such as '{}'{}",
+                                      counted(unfinished.size(), "topic that was", "topics that were"), name,
+                                      origin.empty() ? "" : " from the backup " + origin));
     }
     return fmt::format("{}", fmt::join(reasons, "; "));
 }
 
 std::string Backup::describe_left_out() const {
     if (left_out_count == 0) return "";
-    return fmt::format("it leaves out its {} largest entries, such as {}", left_out_count, fmt::join(left_out, ", "));
+    return fmt::format("it leaves out its {}, such as {}", counted(left_out_count, "largest entry", "largest entries"),
+                       fmt::join(left_out, ", "));
 }
 
 std::size_t written_bytes_of(const std::string& id, const Backup::Group& group) {
@@ -407,7 +410,7 @@ std::string write_backup(const Backup& backup) {
 
 Result<Backup> parse_backup(std::string_view text) {
     const Result<boost::json::value> root = parse_json(text);
-    if (!root) return fail(Errc::corrupt, "the backup is no JSON: " + root.error().message);
+    if (!root) return fail(Errc::corrupt, "the backup is not JSON: " + root.error().message);
     const std::optional<std::int64_t> version = integer_member(*root, "version");
     if (version < 1) return invalid_member("version");
     if (version > backup_version) return fail(Errc::unsupported, "a later release of Moldau has written the backup");

@@ -89,10 +89,10 @@ class BackupChoice {
         if (names.back().time > target_.now + max_step_back_ms)
             add_loss(
                 plan_, options_.accepts_loss,
-                fmt::format(
-                    "the newest backup is dated {}, so a clock is or was wrong, and --at may take too early a backup",
-                    utc(names.back().time)),
-                "--backup takes one of 'moldau remote list --backups', and --accept-loss this one");
+                fmt::format("the newest backup is dated {}, so a clock is or was wrong, and --at may choose a backup "
+                            "that is too old",
+                            utc(names.back().time)),
+                "choose one from 'moldau remote list --backups' with --backup, or add --accept-loss to use this one");
         if (names.front().time <= *options_.at) return {};
         return failed(FailureKind::not_found,
                       fmt::format("the oldest backup is from {}, after that time", utc(names.front().time)));
@@ -113,8 +113,8 @@ class BackupChoice {
         if (!begun || !has_topics(begun->backup) || !goes_on(*begun)) return std::nullopt;
         if (name != names.begin())
             plan_.notes.push_back(
-                fmt::format("it goes on with the backup that an earlier run has taken; --backup={} "
-                            "begins again with the newest",
+                fmt::format("the restore continues with the backup that an earlier run used; --backup={} begins again "
+                            "with the newest",
                             names.front().text()));
         return begun;
     }
@@ -240,8 +240,8 @@ class BackupChoice {
                     plan_, options_.accepts_loss,
                     fmt::format("topic '{}' was deleted after {} and created again, and this backup has the later one",
                                 topic, utc(name->time)),
-                    fmt::format("--backup={} takes the deleted topic, and --backup={} the later one", name->text(),
-                                chosen.name.text()));
+                    fmt::format("--backup={} restores the deleted topic, and --backup={} restores the later one",
+                                name->text(), chosen.name.text()));
                 break;
             }
         }
@@ -326,15 +326,17 @@ class BackupChoice {
                      fmt::format("--backup={} has them, and --accept-loss goes on without them", unfinished->second));
         } else if (complete && unfinished == chosen.backup.unfinished.end() &&
                    (options_.at || chosen.name.time - complete->name.time <= max_step_back_ms)) {
-            plan_.notes.push_back(fmt::format("{}. The newest complete one is used; --backup={} --accept-loss takes it",
-                                              incomplete, chosen.name.text()));
+            plan_.notes.push_back(
+                fmt::format("{}. The newest complete one is used; --backup={} --accept-loss uses the incomplete one",
+                            incomplete, chosen.name.text()));
             chosen = std::move(*complete);
         } else if (!lack.empty()) {
-            add_loss(plan_, options_.accepts_loss, incomplete,
-                     !complete ? "--accept-loss takes it all the same"
-                               : fmt::format("--accept-loss takes it all the same, and --backup={} the newest complete "
-                                             "one, of {}",
-                                             complete->name.text(), utc(complete->name.time)));
+            add_loss(
+                plan_, options_.accepts_loss, incomplete,
+                !complete
+                    ? "--accept-loss uses it anyway"
+                    : fmt::format("--accept-loss uses it anyway, and --backup={} uses the newest complete one, from {}",
+                                  complete->name.text(), utc(complete->name.time)));
         }
         plan_.name = chosen.name;
         plan_.backup = std::move(chosen.backup);

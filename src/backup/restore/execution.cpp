@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <moldau/base/plural.h>
 #include <moldau/client/admin/remote_logs.h>
 #include <moldau/client/retry.h>
 #include <moldau/config/rule_keys.h>
@@ -34,8 +35,8 @@ Task<Waiting> compare_logs(Session& session, const RestorePlan& plan, Stage stag
             if (log->log_start > wanted.offsets.start)
                 co_return client::failed(
                     client::FailureKind::other,
-                    fmt::format("{}-{} begins at offset {} instead of {}, because an earlier run has taken another "
-                                "backup. Repeat that run, or restore with --as under another name",
+                    fmt::format("{}-{} begins at offset {} instead of {}, because an earlier run used another backup. "
+                                "Repeat that run, or restore with --as under another name",
                                 name, index, log->log_start, wanted.offsets.start));
             if (stage == Stage::segments && wanted.segments.empty()) continue;
             const Offset end = stage == Stage::segments ? wanted.segments_end() : wanted.offsets.end;
@@ -68,7 +69,7 @@ Task<Waiting> try_to_promote(Session& session, const RestorePlan& plan) {
     MOLDAU_CO_TRY(failures, co_await client::change_mirror_topics(session, std::move(changes)));
     if (!failures.empty()) co_return std::unexpected(failures.begin()->second);
     if (count == 0) co_return std::nullopt;
-    co_return fmt::format("{} topics are being opened", count);
+    co_return fmt::format("{} being opened to clients", counted(count, "topic is", "topics are"));
 }
 
 Task<Outcome<>> run_steps(const RestoreContext& context, const RestoreOptions& options, RestorePlan& plan,

@@ -20,7 +20,7 @@ namespace {
 
 /// Names the backup too, because by itself --as takes the newest one with a topic of that name.
 std::string advice_beside(const RestoredTopic& topic, const RestorePlan& plan) {
-    return fmt::format("'--topics {} --as NEW_NAME{}' restores beside it", topic.source,
+    return fmt::format("'--topics {} --as NEW_NAME{}' restores the backup under another name", topic.source,
                        plan.name.time == no_timestamp ? "" : " --backup=" + plan.name.text());
 }
 
@@ -143,7 +143,9 @@ Task<Outcome<>> choose_steps(client::Session& session, const Target& target, Res
             if (fits) continue;
             topic.former_id = begun->second.id;
             plan.notes.push_back(
-                fmt::format("topic '{}' begins again, because an earlier run has begun it with other records", name));
+                fmt::format("topic '{}' is restored again from the start, because an earlier run began to restore it "
+                            "with other records",
+                            name));
         } else if (is_ours) {
             MOLDAU_CO_CHECK(compare_with_earlier_run(name, topic, begun->second, origin, plan));
         } else if (topic.has_records()) {
@@ -153,8 +155,8 @@ Task<Outcome<>> choose_steps(client::Session& session, const Target& target, Res
     for (const auto& [name, topic] : target.mirrors.topics)
         if (topic.state == metadata::MirrorState::adopting && !plan.topics.contains(name))
             plan.notes.push_back(
-                fmt::format("topic '{}' stays closed, because another run has not finished it; repeat that run, or "
-                            "delete the topic",
+                fmt::format("topic '{}' stays closed to clients, because another run has not finished it; repeat that "
+                            "run, or delete the topic",
                             name));
     co_return Outcome<>();
 }

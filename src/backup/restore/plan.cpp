@@ -61,7 +61,8 @@ Outcome<> select_topics(const RestoreOptions& options, std::size_t brokers, Rest
         plan.notes.push_back(fmt::format("topics get only as many replicas as this cluster has brokers: {}", brokers));
     if (!mirrored.empty())
         plan.notes.push_back(
-            fmt::format("mirrors are not restored, so these topics return writable: {}", fmt::join(mirrored, ", ")));
+            fmt::format("mirrors are not restored, so these topics are restored as writable topics: {}",
+                        fmt::join(mirrored, ", ")));
     exported.state.topics.reset();
     if (exported.state.config) drop_transient_settings(*exported.state.config);
     plan.settings = std::move(exported.state);
@@ -125,9 +126,10 @@ void drop_compaction(const RestoreOptions& options, const std::string& name, Res
     topic.state.config["cleanup.policy"] = {"delete"};
     for (const std::string key : {"retention.ms", "retention.bytes"})
         if (!policy.contains("delete") && !options.settings.contains(key)) topic.state.config[key] = {"-1"};
-    plan.notes.push_back(fmt::format(
-        "topic '{}' returns tiered and not compacted{}, because some of its records are only in remote segments", name,
-        policy.contains("delete") ? "" : ", without a limit of retention"));
+    plan.notes.push_back(
+        fmt::format("topic '{}' is restored as a tiered topic without compaction{}, because some of its records are "
+                    "only in remote segments",
+                    name, policy.contains("delete") ? "" : " and with unlimited retention"));
 }
 
 void check_retention(const RestoreOptions& options, const std::string& name, const RestoredTopic& topic,
@@ -172,8 +174,9 @@ void add_topic_notes(const RestoreOptions& options, const Target& target, Restor
         if (!topic.has_records() && !plan.backup.topics.at(topic.source).holds_records) never_backed_up.push_back(name);
     }
     if (!never_backed_up.empty())
-        plan.notes.push_back(fmt::format("these topics return empty, because the store has none of their records: {}",
-                                         fmt::join(never_backed_up, ", ")));
+        plan.notes.push_back(
+            fmt::format("these topics are restored empty, because the store has none of their records: {}",
+                        fmt::join(never_backed_up, ", ")));
 }
 
 }  // namespace

@@ -103,13 +103,11 @@ Task<Outcome<>> plan_schemas(Session& session, const RestoreOptions& options, Re
                                              describe_collision(*id)));
             return false;
         }
-        plan.problems.push_back(
-            fmt::format("topic '{}' is left out, because its records would decode as something else: {}. Restore into "
-                        "a cluster without schemas. "
-                        "Only if no record in this cluster has that id, you may instead delete its schema for good and "
-                        "repeat the command. "
-                        "'--topics {} --as NEW_NAME --accept-loss' restores the records all the same",
-                        each.first, describe_collision(*id), each.second.source));
+        plan.problems.push_back(fmt::format(
+            "topic '{}' is left out, because its records would decode as something else: {}. Restore into a cluster "
+            "without schemas. Only if no record in this cluster has that id, you may instead delete its schema for "
+            "good and repeat the command. '--topics {} --as NEW_NAME --accept-loss' restores the records anyway",
+            each.first, describe_collision(*id), each.second.source));
         return true;
     });
     const bool is_asked_for = options.topics.empty() || options.names_schemas();
@@ -145,8 +143,9 @@ Task<Outcome<>> check_schemas(const RestoreContext& context, const RestoreOption
         if (const MergedId* id = find_collision(plan, topic, taken))
             co_return client::failed(
                 client::FailureKind::other,
-                fmt::format("topic '{}' stays closed: meanwhile {}. Stop the clients, and repeat the command", name,
-                            describe_collision(*id)));
+                fmt::format(
+                    "topic '{}' stays closed to clients: meanwhile {}. Stop the clients, and repeat the command", name,
+                    describe_collision(*id)));
     co_return Outcome<>();
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <moldau/base/plural.h>
 #include <moldau/client/admin/acls.h>
 #include <moldau/client/admin/topics.h>
 #include <moldau/client/group_client.h>
@@ -166,8 +167,8 @@ Task<Outcome<>> restore_settings(const RestoreContext& context, declared::Cluste
     if (wanted.acls && !wanted.acls->empty()) {
         const auto acls = co_await client::fetch_acls(context.session, std::vector<metadata::AclFilter>(1));
         if (!acls && client::are_acls_off(acls.error())) {
-            plan.problems.push_back(
-                fmt::format("{} ACLs are left out, because this cluster has no authorizer", wanted.acls->size()));
+            plan.problems.push_back(fmt::format("{} left out, because this cluster has no authorizer",
+                                                counted(wanted.acls->size(), "ACL is", "ACLs are")));
             wanted.acls.reset();
         }
     }
@@ -253,7 +254,7 @@ Task<Outcome<>> restore_groups(const RestoreContext& context, const RestoreOptio
         }
         // Its members would otherwise begin where auto.offset.reset says.
         restored.error().message = fmt::format(
-            "the offsets of group '{}' cannot be set, so the topics stay closed: {}. Stop its members, and "
+            "the offsets of group '{}' cannot be set, so the topics stay closed to clients: {}. Stop its members, and "
             "repeat the command; --accept-loss opens the topics without them",
             id, restored.error().message);
         co_return restored;

@@ -161,8 +161,8 @@ class RecordSearch {
         }
         for (const std::string& topic : endless_)
             plan_.notes.push_back(
-                fmt::format("topic '{}' may return with records from after that time, because this "
-                            "backup does not say where it ended",
+                fmt::format("topic '{}' may be restored with records from after that time, because this backup does "
+                            "not say where it ended",
                             topic));
         MOLDAU_CHECK(store_.for_each(all.size(), [&](std::size_t index) {
             return search_partition(store_, options_, plan_.name.owner, *all[index]);
@@ -206,7 +206,8 @@ class RecordSearch {
         const RestoredTopic& topic = plan_.topics.at(search.topic);
         for (const OffsetRange& range : tiering::join_ranges(std::move(dropped)))
             plan_.omissions.push_back({topic.source, topic.source_id, search.index, range,
-                                       "of another history of the cluster, from a copy of its disks; --at takes it"});
+                                       "written in another history of the cluster, which split when it was started "
+                                       "from a copy of its disks; --at selects that history"});
     }
 
     void set_end(PartitionSearch& search) {
@@ -271,11 +272,12 @@ class RecordSearch {
                                 [id](const Omission& each) { return each.id == id && !each.partition; }))
             return;
         const auto source = plan_.backup.topics.find(name);
-        std::string reason = "this backup lacks the topic; --topics finds a backup that has it, or takes its segments";
+        std::string reason =
+            "this backup lacks the topic; --topics finds a backup that has it, or restores it from its remote segments";
         if (source != plan_.backup.topics.end())
             reason = source->second.id == id
-                         ? "the topic is not tiered in this backup; --at takes one in which it is"
-                         : "another topic of this name; --at or --backup takes a backup that has it";
+                         ? "the topic is not tiered in this backup; use --at to choose a backup in which it is tiered"
+                         : "another topic of this name; use --at or --backup to choose a backup that has it";
         plan_.omissions.push_back({name, id, std::nullopt, std::nullopt, std::move(reason)});
     }
 
@@ -285,14 +287,15 @@ class RecordSearch {
         for (const Omission& each : plan_.omissions) named.insert(each.id);
         for (const auto& [id, deletion] : plan_.backup.deletions)
             if (options_.selects(deletion.topic) && !named.contains(id))
-                plan_.omissions.push_back({deletion.topic, id, std::nullopt, std::nullopt,
-                                           fmt::format("{} before this backup; --at takes an earlier one until {}",
-                                                       plan_.backup.topics.contains(deletion.topic) &&
-                                                               plan_.backup.topics.at(deletion.topic).id == id
-                                                           ? "records were deleted"
-                                                           : "the topic was deleted",
-                                                       utc(deletion.until)),
-                                           true});
+                plan_.omissions.push_back(
+                    {deletion.topic, id, std::nullopt, std::nullopt,
+                     fmt::format(
+                         "{} before this backup; until {}, you can choose an earlier backup with --at",
+                         plan_.backup.topics.contains(deletion.topic) && plan_.backup.topics.at(deletion.topic).id == id
+                             ? "records were deleted"
+                             : "the topic was deleted",
+                         utc(deletion.until)),
+                     true});
     }
 
     void add_missing_objects(const PartitionSearch& search) {
@@ -350,11 +353,11 @@ class RecordSearch {
         for (const std::string& reason : search.unusable)
             plan_.omissions.push_back({topic.source, topic.source_id, search.index, std::nullopt, reason, false, true});
         add(search.later,
-            fmt::format("written after this backup; --backup={} without --at takes them too", plan_.name.text()));
+            fmt::format("written after this backup; --backup={} without --at restores them too", plan_.name.text()));
         add(search.left_out.beyond_gaps, "a gap separates them from the restored offsets");
         add(search.left_out.other_history,
-            "other records at these offsets, as after an unclean election; --at may take them");
-        add(search.left_out.deleted, "deleted before this backup; --at takes an earlier one");
+            "other records at these offsets, as after an unclean election; --at may restore them");
+        add(search.left_out.deleted, "deleted before this backup; use --at to choose an earlier backup");
     }
 
     const Store& store_;

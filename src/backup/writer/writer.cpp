@@ -326,9 +326,10 @@ Result<> Writer::store_backup(Backup next, const std::optional<DeletedSegmentsBy
 Result<> Writer::put_and_read_back(const std::string& text, const BackupName& name, RoundReport& report) {
     const std::string key = store_.prefix + name.key();
     if (text.size() > max_backup_bytes)
-        return fail(Errc::invalid, fmt::format("its topics, settings and ACLs take more than {} MiB; tier the largest "
-                                               "topics, whose records then need no list",
-                                               max_backup_bytes >> 20));
+        return fail(Errc::invalid,
+                    fmt::format("its topics, settings and ACLs take more than {} MiB; enable tiered storage for the "
+                                "largest topics, so that the backup need not list their records",
+                                max_backup_bytes >> 20));
     MOLDAU_CHECK(store_.objects->put_short_lived(key, objects::Content::of(bytes_of(text))));
     report.uploaded_bytes += text.size();
     const Result<Backup> read = read_backup(store_, name);

@@ -51,7 +51,7 @@ client::Outcome<client::Moves> planned_moves(const client::Layout& layout, const
     for (const auto& [id, broker] : layout.brokers)
         if (goals.evens_replicas && broker.state == client::LayoutBroker::State::stopped)
             return client::failed(client::FailureKind::other,
-                                  fmt::format("broker {} does not run; start it first", id));
+                                  fmt::format("broker {} is not running; start it first", id));
     Result<client::Moves> moves = client::plan_moves(layout, goals);
     if (!moves) return client::failed(client::FailureKind::other, moves.error().message);
     return std::move(*moves);

@@ -103,8 +103,8 @@ Result<Progress> read_progress(const iceberg::TableMetadata& table, std::string_
     if (!offsets || (offsets->empty() && may_have_rows(table)))
         return fail(Errc::unsupported,
                     fmt::format("the table has rows, but its property {} is missing or malformed. Query each "
-                                "_kafka_partition's highest _kafka_offset, add 1, and run as in 'moldau table resume "
-                                "TOPIC --offsets 0:42,1:7'",
+                                "_kafka_partition's highest _kafka_offset, add 1, and pass the results as in 'moldau "
+                                "table resume TOPIC --offsets 0:42,1:7'",
                                 offsets_property));
     auto batches = parse_batches(text_or(batches_property, ""), *offsets);
     return Progress{std::move(*offsets),

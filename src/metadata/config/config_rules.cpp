@@ -79,8 +79,8 @@ void check_local_part(const ConfigView& view, std::string_view whole, std::strin
     const std::int64_t most = number(view, whole);
     const std::int64_t part = number(view, local);
     if (most >= 0 && part != -2 && (part == -1 || part > most))
-        errors.push_back(
-            fmt::format("{}={}: it must be at most {}, which is {}, or -2 for as much", local, part, whole, most));
+        errors.push_back(fmt::format("{}={}: it must be at most {}, which is {}, or -2 for the same value", local, part,
+                                     whole, most));
 }
 
 bool is_true(const ConfigView& view, const std::string& topic, std::string_view key) {
@@ -111,9 +111,9 @@ void check_tiering(const ConfigView& before, const ConfigView& view, const std::
         const std::int64_t local = parse_integer(*view.topic_value(topic, fmt::format("local.retention.{}", unit)));
         if (local == -2 || local == whole) continue;
         if (whole >= 0 && (local == -1 || local > whole)) {
-            errors.push_back(
-                fmt::format("local.retention.{0}={1}: it must be at most retention.{0}, which is {2}, or -2 for as much",
-                            unit, local, whole));
+            errors.push_back(fmt::format(
+                "local.retention.{0}={1}: it must be at most retention.{0}, which is {2}, or -2 for the same value",
+                unit, local, whole));
         } else if (is_true(view, topic, "remote.log.copy.disable")) {
             errors.push_back(fmt::format(
                 "local.retention.{}={}: with remote.log.copy.disable=true new records stay local, so it must be -2",

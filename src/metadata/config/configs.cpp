@@ -394,7 +394,7 @@ PropertiesReview review_properties(const Properties& file) {
     for (const auto& [name, value] : file) {
         if (name.size() > protocol::max_text_bytes || value.size() > protocol::max_text_bytes) {
             // It could not be told to whoever asks for the configuration.
-            review.errors.push_back(fmt::format("{:.100}: it has {} bytes; {} is the most for a key and for its value",
+            review.errors.push_back(fmt::format("{:.100}: it has {} bytes; the limit for a key and for its value is {}",
                                                 name, std::max(name.size(), value.size()), protocol::max_text_bytes));
             continue;
         }
@@ -420,7 +420,7 @@ PropertiesReview review_properties(const Properties& file) {
     const auto several = file.find("log.dirs");
     const auto single = file.find("log.dir");
     if (several != file.end() && single != file.end())
-        review.warnings.push_back(fmt::format("log.dir={} is passed over, since log.dirs={} is set",
+        review.warnings.push_back(fmt::format("log.dir={} is ignored, because log.dirs={} is set",
                                               trimmed(single->second), trimmed(several->second)));
     if (review.errors.empty()) {
         const Image nothing_dynamic;

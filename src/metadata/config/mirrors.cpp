@@ -146,8 +146,9 @@ std::set<std::string_view> MirrorSettings::copied_settings() const {
 Result<> check_mirror_name(std::string_view name) {
     const auto is_allowed = [](char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-'; };
     if (!name.empty() && name.size() <= max_mirror_name_length && std::ranges::all_of(name, is_allowed)) return {};
-    return fail(Errc::invalid, fmt::format("'{}' cannot name a mirror; use up to {} small letters, digits and hyphens",
-                                           name, max_mirror_name_length));
+    return fail(Errc::invalid,
+                fmt::format("'{}' cannot name a mirror; use up to {} lower-case letters, digits and hyphens", name,
+                            max_mirror_name_length));
 }
 
 std::string mirror_key(std::string_view mirror, std::string_view key) {

@@ -59,7 +59,7 @@ std::vector<std::string> unreachable_replication_factors(const Properties& file)
         add(transactions_key, config.transaction_topic_replication_factor, "no transaction works");
     if (config.default_replication_factor > 1)
         add("default.replication.factor", config.default_replication_factor,
-            "topics are created only on request for one replica");
+            "a topic can only be created with an explicit replication factor of 1");
     return sentences;
 }
 

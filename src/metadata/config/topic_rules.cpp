@@ -44,12 +44,13 @@ Result<ValueTest> parse_ranges(std::string_view text, bool is_retention_limit) {
         if (trimmed(digits).empty()) return open;
         const auto number = parse_number<double>(trimmed(digits));
         if (number && std::isfinite(*number)) return magnitude_of(*number, is_retention_limit);
-        return fail(Errc::invalid, fmt::format("'{}' is no number; write for example 3, 1..12, 2.. or ..100", digits));
+        return fail(Errc::invalid,
+                    fmt::format("'{}' is not a number; write for example 3, 1..12, 2.. or ..100", digits));
     };
     std::vector<std::pair<double, double>> ranges;
     for (const std::string_view range : alternatives_in(text)) {
         if (range.empty() || range.contains("..."))
-            return fail(Errc::invalid, fmt::format("'{}' is no range; write for example 1..12", range));
+            return fail(Errc::invalid, fmt::format("'{}' is not a range; write for example 1..12", range));
         const std::size_t dots = range.find("..");
         MOLDAU_TRY(least, bound(range.substr(0, dots), -unlimited));
         MOLDAU_TRY(most, bound(range.substr(dots == std::string_view::npos ? 0 : dots + 2), unlimited));
@@ -181,7 +182,7 @@ Result<> check_rule_setting(std::string_view key, std::string_view value) {
         return reject(fmt::format("a rule's name has 1 to {} letters, digits, '-' and '_'", max_rule_name_bytes));
     if (part == rule_part::prefix) {
         if (check_topic_name(fmt::format("{}x", trimmed(value)))) return {};
-        return reject("no topic's name begins so; a prefix is plain text, without '*'");
+        return reject("no topic's name can begin like this; a prefix is plain text, without '*'");
     }
     const Result<ValueTest> limit = parse_limit(part, trimmed(value));
     return limit ? Result<>() : reject(limit.error().message);

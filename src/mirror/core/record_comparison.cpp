@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <moldau/base/assert.h>
+#include <moldau/base/plural.h>
 
 namespace moldau::mirror {
 namespace {
@@ -49,7 +50,8 @@ void RecordComparison::add(Side side, RecordPage page) {
     const OpenKey& first =
         std::ranges::min_element(open_keys_, {}, [](const auto& each) { return each.second.offset; })->second;
     difference_ = {RecordDifference::Kind::deletions,
-                   fmt::format("{} keys differ; {}", open_keys_.size(), one_sided_text(first.side, first.offset))};
+                   fmt::format("{}; {}", counted(open_keys_.size(), "key differs", "keys differ"),
+                               one_sided_text(first.side, first.offset))};
 }
 
 void RecordComparison::begin_second_pass() {

@@ -63,7 +63,7 @@ metadata::MirrorTopic mirror_topic_in(const SourceSettings& source) {
 
 std::string obstacle_to_attachment(const TopicHistory& own, const TopicHistory& source) {
     if (own.mirror.source_id != source.id && source.mirror.source_id != own.id)
-        return "neither it nor the source's topic is a copy of the other";
+        return "this topic and the source's topic are not mirrored from each other";
     const LeaderEpoch own_first = own.mirror.first_own_epoch.value_or(LeaderEpoch(0));
     const LeaderEpoch source_first = source.mirror.first_own_epoch.value_or(LeaderEpoch(0));
     if (own_first <= source.last_epoch && source_first <= own.last_epoch)

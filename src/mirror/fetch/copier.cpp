@@ -139,7 +139,8 @@ void Copier::lend(const CopyPtr& copy) {
     if (source_epoch < LeaderEpoch(0))
         return give_back(copy, MirrorPhase::stopped, "the source names no leader epochs; it needs Kafka 2.4 or later");
     if (source_epoch >= copy->epoch)
-        return give_back(copy, MirrorPhase::waiting, "the next round must raise the leader epoch above the source's");
+        return give_back(copy, MirrorPhase::waiting,
+                         "it waits until the mirror has raised the leader epoch above the source's");
     copy->source_id = topic->id;
     copy->source_epoch = source_epoch;
     copy->is_lent = true;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <moldau/base/log.h>
+#include <moldau/base/plural.h>
 #include <moldau/client/admin/acls.h>
 
 #include "sync/round.h"
@@ -57,9 +58,9 @@ Task<Outcome<>> synchronize_acls(Round& round) {
         const bool differ = !missing.empty() || !surplus.empty();
         round.report(
             differ ? client::round_problems::acls : client::round_problems::acls_stopped, "",
-            fmt::format("{}, so rights that the source revokes stay here. {} ACLs are missing, and {} are only here. "
-                        "To manage them here, run 'moldau mirror alter {} --acls \"\"'",
-                        reason, missing.size(), surplus.size(), round.mirror));
+            fmt::format("{}, so rights that the source revokes stay here. This cluster lacks {} of the source, and has "
+                        "{} that the source lacks. To manage them here, run 'moldau mirror alter {} --acls \"\"'",
+                        reason, counted(missing.size(), "ACL"), counted(surplus.size(), "ACL"), round.mirror));
         co_return Outcome<>();
     }
     // Denials come first, so that a new right is never wider here than at the source.
@@ -71,7 +72,7 @@ Task<Outcome<>> synchronize_acls(Round& round) {
             co_return std::unexpected(*removed.failure);
     }
     if (!missing.empty() || !surplus.empty())
-        log::info("mirror {}: added {} ACLs and removed {}", round.mirror, missing.size(), surplus.size());
+        log::info("mirror {}: added {} and removed {}", round.mirror, counted(missing.size(), "ACL"), surplus.size());
     co_return Outcome<>();
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <moldau/base/plural.h>
 #include <moldau/client/offsets.h>
 
 #include "source_offsets.h"
@@ -170,10 +171,11 @@ Task<Outcome<>> watch_idle_topics(Round& round) {
         }
         if (missing > 0 && is_paused)
             round.report(round_problems::paused, name,
-                         fmt::format("it is paused, and {} records behind the source", missing));
+                         fmt::format("it is paused, and {} behind the source", counted(missing, "record")));
         if (missing > 0 && !is_paused)
             round.report(round_problems::source_ahead, name,
-                         fmt::format("the source has {} records that were not copied before the promotion", missing));
+                         fmt::format("the source has {} not copied before the promotion",
+                                     counted(missing, "record that was", "records that were")));
     }
     co_return Outcome<>();
 }

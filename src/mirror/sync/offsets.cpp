@@ -153,7 +153,8 @@ class OffsetRound {
         MOLDAU_CO_TRY(responses, co_await ask_leaders_for_offsets(round_.source, std::move(queries)));
         for (const auto& [partition, response] : responses)
             if (protocol::is_retriable(response.error))
-                co_return client::failed(client::FailureKind::other, "a coordinator of the source is away");
+                co_return client::failed(client::FailureKind::other,
+                                         "a group coordinator of the source is unavailable");
         co_return Outcome<>();
     }
 

@@ -6,6 +6,7 @@
 #include <fmt/ranges.h>
 
 #include <moldau/base/log.h>
+#include <moldau/base/plural.h>
 #include <moldau/client/admin/topics.h>
 #include <moldau/config/config_def.h>
 #include <moldau/metadata/enforced_settings.h>
@@ -129,7 +130,8 @@ class TopicRound {
         } else {
             round_.report(round_problems::conflict, pair.name,
                           theirs.source_id == pair.own->id
-                              ? "the source has promoted its copy of this topic; 'moldau mirror attach' follows it"
+                              ? "the source has promoted its copy of this topic; run 'moldau mirror attach' to mirror "
+                                "that topic back to this cluster"
                               : "this cluster has another topic of that name. Exclude it from the mirror, or delete it "
                                 "here if nobody needs its records");
         }
@@ -168,8 +170,8 @@ class TopicRound {
             if (obstacle.empty() && metadata::is_protected(*round_.image, pair.name) &&
                 (protection == settings.end() || protection->second.value != "true"))
                 obstacle =
-                    "it is protected here but not at the source, whose deletions a copy follows. Protect it "
-                    "there, or set moldau.protected=false here";
+                    "it is protected here but not at the source, and the mirror repeats the source's deletions here. "
+                    "Protect it there, or set moldau.protected=false here";
             if (!obstacle.empty()) return round_.report(round_problems::topic, pair.name, std::move(obstacle));
         }
         const metadata::ConfigMap& own = round_.image->configs_of({metadata::ResourceType::topic, pair.name});
@@ -295,9 +297,10 @@ class TopicRound {
         if (few_replicas_.empty()) return;
         const FewReplicas& first = few_replicas_.front();
         round_.report(round_problems::replicas, "",
-                      fmt::format("{} topics have fewer replicas than at the source, such as '{}' with {} instead of "
-                                  "{}; see 'moldau topic alter --replication-factor'",
-                                  few_replicas_.size(), first.topic, first.here, first.at_source));
+                      fmt::format("{} fewer replicas than at the source, such as '{}' with {} instead of {}; see "
+                                  "'moldau topic alter --replication-factor'",
+                                  counted(few_replicas_.size(), "topic has", "topics have"), first.topic, first.here,
+                                  first.at_source));
     }
 
     /// The controller has a file of its own, and only a trial shows its default.

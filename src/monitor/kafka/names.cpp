@@ -276,12 +276,12 @@ void add_rows(Page& page, const std::shared_ptr<const Scrape>& scrape, const std
 
 void add_jmx_names(Page& page, const std::shared_ptr<const Scrape>& scrape) {
     static const std::vector<Row> rows = jmx_rows();
-    add_rows(page, scrape, rows, "As from the JMX exporter of Apache Kafka.");
+    add_rows(page, scrape, rows, "Same as in the JMX exporter of Apache Kafka.");
 }
 
 void add_exporter_names(Page& page, const std::shared_ptr<const Scrape>& scrape) {
     static const std::vector<Row> rows = exporter_rows();
-    add_rows(page, scrape, rows, "As from kafka_exporter; one node of the cluster reports each series.");
+    add_rows(page, scrape, rows, "Same as in kafka_exporter; one node of the cluster reports each series.");
 }
 
 }  // namespace moldau::monitor::kafka

@@ -34,7 +34,7 @@ runtime::Task<Result<>> ActiveController::wait_until_shown(Offset end, ImageTest
     while (end == no_offset ? !shows_it(*image_) : published_end_ < end) {
         if (closed_) co_return fail(Errc::closed, "this node stops");
         if (!co_await changed_.wait(deadline))
-            co_return fail(Errc::timed_out, "the change is noted and not in force yet; look again later");
+            co_return fail(Errc::timed_out, "the change is recorded but has not taken effect yet; check again later");
     }
     co_return Result<>{};
 }

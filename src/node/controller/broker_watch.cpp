@@ -144,7 +144,10 @@ void BrokerWatch::update() {
         addresses_.on_registration(id, broker.epoch, watched.endpoint, shard_.now());
         if (watched.state == State::fenced) {
             watched.state = State::exempt;
-            log::warn("broker {} lives, though its port refused connections: from now on only its session counts", id);
+            log::warn(
+                "broker {} is alive although its port refused connections; from now on it is fenced only when its "
+                "heartbeats stop",
+                id);
         }
     }
 }

@@ -47,7 +47,7 @@ std::size_t count_partitions(const metadata::Image& before, const Records& recor
 }
 
 std::unexpected<Error> no_room() {
-    return fail(Errc::no_space, "the disk is full; free space, and changes of metadata go on by themselves");
+    return fail(Errc::no_space, "the disk is full; free space, and metadata changes resume automatically");
 }
 
 }  // namespace
@@ -350,7 +350,7 @@ Task<Result<>> ControllerDriver::wait_until_committed(Offset end, runtime::TimeP
     while (committed_end_ < end) {
         if (raft_.lacks_room()) co_return no_room();
         if (!co_await changed_.wait(deadline))
-            co_return fail(Errc::timed_out, "the change is noted and not in force yet; look again later");
+            co_return fail(Errc::timed_out, "the change is recorded but has not taken effect yet; check again later");
         if (epoch_ != epoch) co_return deposed();
     }
     co_return Result<>{};

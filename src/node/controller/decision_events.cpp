@@ -3,6 +3,7 @@
 
 #include <fmt/ranges.h>
 
+#include <moldau/base/plural.h>
 #include <moldau/node/decision_events.h>
 #include <moldau/runtime/endpoint_text.h>
 
@@ -113,7 +114,7 @@ DecisionCause cause_of(const protocol::BrokerRegistrationRequest& request, const
 
 DecisionCause cause_of(const protocol::BrokerHeartbeatRequest& request, const metadata::Image& image) {
     const NodeId id = request.broker_id;
-    if (request.want_shut_down) return {id, "stops in order"};
+    if (request.want_shut_down) return {id, "is shutting down cleanly"};
     if (const metadata::BrokerRegistration* broker = image.find_broker(id))
         for (const Uuid& directory : request.offline_log_dirs)
             if (std::ranges::count(broker->log_dirs, directory) > 0)
@@ -165,8 +166,9 @@ std::size_t count_partition_changes(std::span<const controller::VersionedRecord>
 }
 
 LogEvent undescribed_changes(std::size_t count, const DecisionCause& cause) {
-    return {log::Level::info, fmt::format("{} more partitions change, because {}; the log level DEBUG shows each",
-                                          count, cause_text(cause))};
+    return {log::Level::info,
+            fmt::format("{}, because {}; the log level DEBUG shows each",
+                        counted(count, "more partition changes", "more partitions change"), cause_text(cause))};
 }
 
 }  // namespace moldau::node

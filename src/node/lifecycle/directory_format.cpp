@@ -91,10 +91,9 @@ Result<std::unique_ptr<storage::LogDirectory>> open_log_directory(runtime::Disk&
                                                                   NodeId id) {
     MOLDAU_TRY(there, disk.exists(directory));
     const auto unformatted = [&] {
-        return fail(Errc::not_found,
-                    fmt::format("{} is not formatted: `moldau storage format` does it. A lost mount looks "
-                                "the same; check that first",
-                                directory));
+        return fail(Errc::not_found, fmt::format("{} is not formatted: run `moldau storage format`. But first check "
+                                                 "that the disk is mounted, because a missing mount looks the same",
+                                                 directory));
     };
     if (!there) return unformatted();
     MOLDAU_TRY(opened, storage::LogDirectory::open(disk, directory));

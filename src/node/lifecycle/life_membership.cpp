@@ -6,6 +6,7 @@
 #include <fmt/ranges.h>
 
 #include <moldau/base/log.h>
+#include <moldau/base/plural.h>
 #include <moldau/metadata/mirrors.h>
 #include <moldau/node/brokers.h>
 
@@ -101,8 +102,8 @@ Task<Result<>> Node::Life::join() {
     const metadata::Image& image = *views_[shard_.index()].image;
     const metadata::ConfigView settings(image, options_.id, options_.file);
     if (!image.acls.empty() && settings.broker_value("authorizer.class.name")->empty())
-        log::warn("the cluster has {} ACLs, but authorizer.class.name is not set: everybody is allowed everything",
-                  image.acls.size());
+        log::warn("the cluster has {}, but authorizer.class.name is not set: everybody is allowed everything",
+                  counted(image.acls.size(), "ACL"));
     co_return Result<>{};
 }
 
@@ -177,7 +178,7 @@ Task<Result<>> Node::Life::catch_up() {
 Task<Result<>> Node::Life::catch_up_with_acls() {
     const auto authorizer = options_.file.find("authorizer.class.name");
     if (authorizer == options_.file.end() || authorizer->second.empty()) co_return Result<>{};
-    log::info("only super users pass until this controller has caught up with the metadata");
+    log::info("only super users have access until this controller has caught up with the metadata");
     while (true) {
         const std::uint64_t commits = publisher_->commits();
         if (co_await control_.has_replayed_registration()) co_return Result<>{};

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include <moldau/base/log.h>
+#include <moldau/base/plural.h>
 #include <moldau/config/config_def.h>
 
 #include "life.h"
@@ -99,13 +100,12 @@ Task<Result<>> Node::Life::give_up_stale_replicas() {
         co_await find_stale_replicas(shard_, *views_[shard_.index()].image, options_.id, *partitions_);
     if (!stale.replicated.empty())
         log::warn(
-            "the volume of broker {} was lost or restored: its {} replicas leave the in-sync and eligible sets, "
-            "and are copied from the leaders",
-            options_.id, stale.replicated.size());
+            "the volume of broker {} was lost or restored: its {} the in-sync and eligible sets and will be copied "
+            "from the leaders",
+            options_.id, counted(stale.replicated.size(), "replica leaves", "replicas leave"));
     if (stale.unreplicated > 0)
-        log::warn(
-            "{} partitions have their only replica on the lost or restored volume of broker {}; they lack records",
-            stale.unreplicated, options_.id);
+        log::warn("{} only replica on the lost or restored volume of broker {}, so records are missing",
+                  counted(stale.unreplicated, "partition has its", "partitions have their"), options_.id);
     while (!stale.replicated.empty()) {
         if (auto going_on = check_going_on(); !going_on) co_return going_on;
         const Result<> assigned = co_await assign_replicas(stale.replicated, metadata::replaced_directory);

@@ -39,7 +39,9 @@ Task<void> Node::Life::watch_standing(runtime::Gate::Hold hold) {
             hurry_heartbeat();
         const bool has_lease = !lifecycle_->may_be_fenced(shard_.now());
         if (std::exchange(had_lease, has_lease) && !has_lease && views_[shard_.index()].image->brokers.size() > 1)
-            log::warn("the lease of this broker has ended: it serves only where its followers confirm that it leads");
+            log::warn(
+                "the lease of this broker has ended: it serves a partition only if the followers confirm that it is "
+                "still the leader");
         const std::size_t cut_off = count_cut_off();
         if (std::exchange(was_cut_off, cut_off > 0) == (cut_off > 0)) continue;
         if (cut_off == 0) {

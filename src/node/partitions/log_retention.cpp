@@ -114,7 +114,7 @@ Task<void> LogRetention::remove_files(std::vector<std::string> paths, runtime::D
             }
             return all;
         });
-    if (!removed) log::warn("old segments stay: {}", removed.error().message);
+    if (!removed) log::warn("old segments cannot be deleted: {}", removed.error().message);
     (void)hold;
 }
 

@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include <moldau/base/log.h>
+#include <moldau/base/plural.h>
 
 namespace moldau::node {
 namespace {
@@ -221,8 +222,8 @@ Task<void> LogTruncator::truncate_queued() {
         }
     }
     if (truncated > max_logged_truncations)
-        log::info("{} more replicas are truncated to match their leaders, by {} bytes in all",
-                  truncated - max_logged_truncations, unlogged_bytes);
+        log::info("{} truncated to match the leader, by {} bytes in all",
+                  counted(truncated - max_logged_truncations, "more replica is", "more replicas are"), unlogged_bytes);
 }
 
 }  // namespace moldau::node

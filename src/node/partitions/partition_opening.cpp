@@ -63,7 +63,7 @@ struct PartitionManager::Opening {
     bool was_aside = false;   ///< the replica was elsewhere meanwhile, nobody knows for how long
     bool sync_failed = false;
     Offset high_watermark{0};
-    Result<std::unique_ptr<storage::Log>> log = fail(Errc::invalid, "a directory of another topic stands in its place");
+    Result<std::unique_ptr<storage::Log>> log = fail(Errc::invalid, "a directory of another topic is in its place");
 };
 
 Task<void> PartitionManager::open_all(std::vector<Wanted> wanted, const metadata::Image& image) {
@@ -305,8 +305,8 @@ Task<Result<bool>> PartitionManager::make_room(const Wanted& wanted, const metad
     if (*there && **there != wanted.topic_id) {
         if (const metadata::TopicPtr owner = image.find_topic(**there))
             co_return fail(Errc::invalid,
-                           fmt::format("{} is a directory of topic '{}', as its partition.metadata has it: "
-                                       "put the right one in its place, and start again",
+                           fmt::format("{} is a directory of topic '{}', according to its partition.metadata: put the "
+                                       "right directory in its place, and start again",
                                        path, owner->name));
         const bool was_deleted = deleted_at_start_.contains(**there);
         const storage::Departure aside = departure(
@@ -316,8 +316,8 @@ Task<Result<bool>> PartitionManager::make_room(const Wanted& wanted, const metad
         if (was_deleted) {
             runtime::spawn(shard_, remove_directories({aside.to}, {}, tasks_.enter()));
         } else {
-            log::warn("{} is of topic id {}, the topic's is {}: it is kept as {}, and the partition begins empty", path,
-                      **there, wanted.topic_id, aside.to);
+            log::warn("{} has topic id {}, but the topic's id is {}: it is kept as {}, and the partition begins empty",
+                      path, **there, wanted.topic_id, aside.to);
         }
     }
     co_return co_await bring_back(wanted, path);
@@ -332,7 +332,8 @@ Task<Result<bool>> PartitionManager::bring_back(const Wanted& wanted, std::strin
     const Result<bool> brought = co_await runtime::run_blocking(
         world_.disk, shard_, [&directory = directory_, &from, &path] { return directory.bring_back(from, path); });
     checkpoints_.end_turn();
-    if (brought && *brought) log::warn("the metadata knows {} again: it is back as {}", std::exchange(from, {}), path);
+    if (brought && *brought)
+        log::warn("{} belongs to a replica of this node again, and is renamed to {}", std::exchange(from, {}), path);
     co_return brought;
 }
 

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include <moldau/base/log.h>
+#include <moldau/base/plural.h>
 #include <moldau/metadata/topic_name.h>
 #include <moldau/runtime/by_shard.h>
 #include <moldau/storage/partition_metadata.h>
@@ -122,8 +123,8 @@ Task<void> PartitionManager::remove(std::vector<Leaving> leaving, runtime::Gate:
     changed_.notify_all();
     if (!taken_away) {
         const TopicPartition& first = leaving.front().name;
-        log::error("deleting {} partitions, {}-{} the first of them: {}", leaving.size(), first.topic, first.partition,
-                   taken_away.error().message);
+        log::error("cannot delete {}, starting with {}-{}: {}", counted(leaving.size(), "partition"), first.topic,
+                   first.partition, taken_away.error().message);
     }
     for (auto& [delay, paths] : removed)
         runtime::spawn(shard_, remove_directories(std::move(paths), delay, tasks_.enter()));
@@ -191,11 +192,12 @@ Task<void> PartitionManager::tidy_up(const metadata::Image& image) {
             each.to = departure(each.partition, PartitionDirectoryKind::removed).to;
             deleted_now.push_back(each.to);
         } else if (!each.from.empty()) {
-            log::warn("{} is of no replica of this node that the metadata knows; it is kept as {}", each.from, each.to);
+            log::warn("{} belongs to no replica that the metadata assigns to this node; it is kept as {}", each.from,
+                      each.to);
         }
     }
     const Result<> moved = co_await take_away(std::move(going));
-    if (!moved) log::error("moving aside what the metadata does not know: {}", moved.error().message);
+    if (!moved) log::error("cannot move aside the directories of unknown replicas: {}", moved.error().message);
     if (moved && !deleted_now.empty())
         runtime::spawn(shard_, remove_directories(std::move(deleted_now), {}, tasks_.enter()));
 }

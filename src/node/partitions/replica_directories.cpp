@@ -8,6 +8,7 @@
 
 #include <moldau/base/assert.h>
 #include <moldau/base/log.h>
+#include <moldau/base/plural.h>
 #include <moldau/metadata/directories.h>
 #include <moldau/storage/new_partitions.h>
 #include <moldau/storage/partition_metadata.h>
@@ -246,8 +247,8 @@ Task<Result<ReplicaStore::Keys>> ReplicaStore::place(const metadata::Image& imag
     }
     // These are placed again when the metadata shows them as given up.
     if (!to_give_up.empty() && co_await assign_unplaced(to_give_up, metadata::replaced_directory))
-        log::warn("{} replicas were in a log directory that is gone; they are copied from their leaders",
-                  to_give_up.size());
+        log::warn("{} in a log directory that is gone, and will be copied from the leaders",
+                  counted(to_give_up.size(), "replica was", "replicas were"));
     for (const auto& [directory, assigned] : to_assign) {
         if (!co_await assign_unplaced(assigned, members_[directory].directory.id())) continue;
         for (const PartitionKey& key : assigned) {
@@ -286,7 +287,9 @@ Task<void> ReplicaStore::remove_leftovers() {
         }
         const Result<> removed = co_await runtime::run_blocking(
             world_.disk, shard_, [this, path = leftover.path] { return runtime::remove_all(world_.disk, path); });
-        if (!removed) log::warn("{} stays until the next start: {}", leftover.path, removed.error().message);
+        if (!removed)
+            log::warn("{} cannot be deleted, and stays until the next start: {}", leftover.path,
+                      removed.error().message);
         each = leftovers_.erase(each);
     }
 }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include <moldau/base/log.h>
+#include <moldau/base/plural.h>
 
 namespace moldau::node {
 
@@ -116,9 +117,9 @@ Task<void> ReplicaStore::abandon_failed() {
         Member& member = members_[i];
         if (!needs_abandoning(member)) continue;
         log::error(
-            "the {} replicas in {} are offline; this broker goes on with its other log directories. Replace the "
-            "disk and restart the broker",
-            member.replicas, member.directory.path());
+            "{} in {} went offline; this broker goes on with its other log directories. Replace the disk and restart "
+            "the broker",
+            counted(member.replicas, "replica"), member.directory.path());
         co_await member.manager->abandon();
         member.is_abandoned = true;
         for (const auto& [key, home] : homes_)

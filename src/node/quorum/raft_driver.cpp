@@ -212,7 +212,9 @@ void RaftDriver::begin_to_wait_for_room(const Error& error) {
     if (waiting_for_room_) return;
     waiting_for_room_ = true;
     log::error("metadata log {}: {}; no changes of metadata until there is room{}", options_.directory, error.message,
-               error.code == Errc::no_space ? ". 'moldau topic trim' deletes old records also now" : "");
+               error.code == Errc::no_space
+                   ? ". 'moldau topic trim' still works, and frees space by deleting old records"
+                   : "");
     runtime::spawn(options_.shard, wait_for_room());
 }
 

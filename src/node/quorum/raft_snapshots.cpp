@@ -80,7 +80,7 @@ runtime::Task<void> RaftDriver::drop_before(Offset oldest_snapshot) {
         return {};
     };
     const Result<> removed = co_await runtime::run_blocking(options_.disk, options_.shard, std::move(remove));
-    if (!removed) log::warn("old segments of the metadata log stay: {}", removed.error().message);
+    if (!removed) log::warn("old segments of the metadata log cannot be deleted: {}", removed.error().message);
 }
 
 /// The core sends those that lack old records a snapshot.
@@ -135,7 +135,7 @@ runtime::Task<void> RaftDriver::install(raft::SnapshotId id, std::shared_ptr<con
     if (!header && header.error().code != Errc::corrupt && !is_shortage(header.error()))
         co_return fail_with(std::move(header).error());
     if (!header) {
-        log::error("metadata log {}: the leader's snapshot {} is not taken: {}", options_.directory,
+        log::error("metadata log {}: the leader's snapshot {} cannot be used: {}", options_.directory,
                    raft::snapshot_file_name(id), header.error().message);
         core_.on_snapshot_rejected(now());
         co_return pump();

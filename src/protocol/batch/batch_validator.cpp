@@ -196,10 +196,10 @@ std::expected<Walked, AppendRefused> walk(BatchView batch, Decompressor& decompr
                         walked.count - 1, record.body_bytes, config.max_decompressed_message_bytes)));
     // Java's producer splits a batch that is too large and sends it again, in several requests.
     if (records.decompression_error() && records.decompressed_bytes() == allowed)
-        return std::unexpected(
-            refused(batch_error::message_too_large,
-                    has_room ? records.decompression_error()->message
-                             : "the batches of the request decompress to too much together; send less at once"));
+        return std::unexpected(refused(
+            batch_error::message_too_large,
+            has_room ? records.decompression_error()->message
+                     : "the batches of the request are too large together after decompression; send less at once"));
     if (records.decompression_error())
         return std::unexpected(refused(batch_error::invalid_record, records.decompression_error()->message));
     if (!records.damage().empty())

@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include <moldau/base/log.h>
+#include <moldau/base/plural.h>
 #include <moldau/base/version.h>
 #include <moldau/protocol/batch_builder.h>
 #include <moldau/protocol/conditional_append.h>
@@ -66,8 +67,8 @@ Outcome<Appended> outcome_of(const protocol::ProduceResponse& response) {
 
 Task<Outcome<>> KafkaTopic::create() {
     const client::SchemasTopicOptions options{.timeout = create_timeout, .on_created = [](std::int16_t count) {
-                                                  log::info("schema registry: created _schemas with {} replicas",
-                                                            count);
+                                                  log::info("schema registry: created _schemas with {}",
+                                                            counted(count, "replica"));
                                               }};
     const client::Outcome<> created = co_await client::create_schemas_topic(admin_, options);
     if (created) co_return Outcome<>();

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <moldau/base/log.h>
+#include <moldau/base/plural.h>
 
 namespace moldau::registry {
 
@@ -80,8 +81,8 @@ Task<Outcome<>> Replica::read_to_end() {
         end = page.is_restart ? std::nullopt : std::optional(end.value_or(page.end));
     }
     if (!std::exchange(is_loaded_, true) && position_ > Offset(0))
-        log::info("schema registry: loaded {} schemas in {} subjects in {} ms", store_.id_count(),
-                  store_.subjects().size(), (shard_.now() - began) / 1ms);
+        log::info("schema registry: loaded {} in {} in {} ms", counted(store_.id_count(), "schema"),
+                  counted(store_.subjects().size(), "subject"), (shard_.now() - began) / 1ms);
     co_return Outcome<>();
 }
 

@@ -5,6 +5,7 @@
 
 #include <moldau/base/assert.h>
 #include <moldau/base/log.h>
+#include <moldau/base/plural.h>
 #include <moldau/runtime/all.h>
 #include <moldau/runtime/backoff.h>
 
@@ -92,7 +93,8 @@ Task<void> Remover::tidy_daily() {
         const Result<std::size_t> count = co_await bucket_.remove_temporary(shard_, limit);
         if (scheduler_.is_stopped()) break;
         if (!count) log::warn("old temporary files may stay in the store: {}", count.error().message);
-        if (count && *count > 0) log::info("{} temporary files of killed writers are removed from the store", *count);
+        if (count && *count > 0)
+            log::info("removed {} of killed writers from the store", counted(*count, "temporary file"));
         co_await scheduler_.wait(shard_.now() + temporary_lifetime);
     }
 }

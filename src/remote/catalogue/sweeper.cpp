@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <moldau/base/log.h>
+#include <moldau/base/plural.h>
 
 namespace moldau::remote {
 
@@ -50,7 +51,7 @@ Task<Result<>> Sweeper::sweep(TopicId topic, bool only_led) {
     if (segments.empty()) co_return Result<>();
     Result<> recorded = co_await feed_.record_all(segments, tiering::SegmentState::delete_started);
     if (recorded)
-        log::info("{} remote segments of the deleted topic {} are deleted", segments.size(),
+        log::info("deleting {} of the deleted topic {}", counted(segments.size(), "remote segment"),
                   segments.front()->name.topic);
     co_return recorded;
 }

@@ -93,11 +93,12 @@ Task<Result<>> TieredLog::replace(SegmentPtr damaged) {
         const Offset next = tiering::covered_end(intact_chain(), link->start);
         if (next >= link->end) break;
         if (next < log().local_start())
-            co_return fail(confirmed.error().code,
-                           fmt::format("{}; this replica cannot copy it again, because it begins at offset {}. Unless "
-                                       "another one does, put the object back, or give up the records before offset "
-                                       "{} by 'moldau topic trim'",
-                                       confirmed.error().message, log().local_start(), link->end));
+            co_return fail(
+                confirmed.error().code,
+                fmt::format(
+                    "{}; this replica cannot copy it again, because it begins at offset {}. Unless another replica "
+                    "copies it, put the object back, or give up the records before offset {} by 'moldau topic trim'",
+                    confirmed.error().message, log().local_start(), link->end));
         MOLDAU_CO_TRY(has_copied, co_await copy_next(link));
         if (!has_copied) co_return confirmed;
     }

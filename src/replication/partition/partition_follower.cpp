@@ -95,7 +95,7 @@ Result<> PartitionCopying::append_copies(ByteView records, LeaderEpoch last_allo
         return appended;
     };
     if (!tools_.directory->has_room(partition_.is_internal_, records.size()))
-        return fail(Errc::no_space, "the disk is full; free space, and the replica goes on by itself");
+        return fail(Errc::no_space, "the disk is full; free space, and the replica resumes automatically");
     Bytes shortened;
     while (auto stored = take_stored_batch(records)) {
         if (batches.empty()) shortened = rest_of_placeholder(*stored, next);

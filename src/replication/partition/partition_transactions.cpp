@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <moldau/base/log.h>
+#include <moldau/base/plural.h>
 #include <moldau/protocol/batch_builder.h>
 #include <moldau/replication/partition.h>
 
@@ -152,8 +153,8 @@ bool Partition::abort_foreign_transactions() {
     if (leader == nullptr) return false;
     leader->has_foreign_transactions = !are_written;
     if (!aborts.empty() && are_written)
-        log::info("{}-{}: aborted {} transactions that were open at the promotion", log_->name().topic,
-                  log_->name().partition, aborts.size());
+        log::info("{}-{}: aborted {} open at the promotion", log_->name().topic, log_->name().partition,
+                  counted(aborts.size(), "transaction that was", "transactions that were"));
     return are_written;
 }
 

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include <moldau/base/log.h>
+#include <moldau/base/plural.h>
 #include <moldau/protocol/batch_builder.h>
 #include <moldau/protocol/message_set.h>
 #include <moldau/runtime/backoff.h>
@@ -190,7 +191,8 @@ Task<bool> SharePartition::send_letters(Bytes batch, std::int64_t count) {
         }
         const std::string reason = result.message.empty() ? fmt::format("{}", result.error) : result.message;
         if (!protocol::is_retriable(result.error)) {
-            log::warn("{}: {} records are archived without dead letters in {}: {}", name(), count, topic, reason);
+            log::warn("{}: {} archived without dead letters in {}: {}", name(),
+                      counted(count, "record is", "records are"), topic, reason);
             tools_.counters.lost_dead_letters += static_cast<std::uint64_t>(count);
             break;
         }

@@ -108,7 +108,7 @@ Result<> CleaningJob::check_marker() {
     const protocol::BatchView& batch = reader_->batch();
     const auto marker = reader_->is_held() ? transaction_marker_of(batch) : std::nullopt;
     if (!marker || !transactions_->end(batch, *marker).contradicts_index) return {};
-    return reader_->damage("the index of aborted transactions tells another outcome than this marker");
+    return reader_->damage("the index of aborted transactions contradicts this transaction marker");
 }
 
 void CleaningJob::begin_rewriting() {

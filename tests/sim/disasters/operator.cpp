@@ -98,7 +98,7 @@ class Survivor {
             co_await tenant.settle();
         }
         RestoreRun run = co_await tenant.restore(options);
-        if (run.plan && run.failure().contains("takes the deleted topic")) {
+        if (run.plan && run.failure().contains("restores the deleted topic")) {
             grounds_.simulation.count("restore: the later topic is chosen");
             options.backup = run.plan->name.text();
             run = co_await tenant.restore(options);

@@ -126,7 +126,7 @@ TEST(BrokerOptions, WhatKafkaRefusesIsRefusedByName) {
 TEST(BrokerOptions, WhatCouldNotBeToldToWhoeverAsksIsRefused) {
     const std::string long_text(32'768, '1');
     EXPECT_EQ(refusal({"max.connections.per.ip.overrides=" + long_text}),
-              "max.connections.per.ip.overrides: it has 32768 bytes; 32767 is the most for a key and for its value");
+              "max.connections.per.ip.overrides: it has 32768 bytes; the limit for a key and for its value is 32767");
     EXPECT_NE(refusal({long_text + "=1"}).find("it has 32768 bytes"), std::string::npos);
 }
 
@@ -214,7 +214,8 @@ TEST(BrokerOptions, DataNeedsAPlaceThatIsNamed) {
     const auto refused = without_home({});
     ASSERT_FALSE(refused);
     EXPECT_EQ(refused.error().message,
-              "neither XDG_DATA_HOME nor HOME says where the data is to be: --override log.dirs=<directory> does");
+              "neither XDG_DATA_HOME nor HOME is set, so there is no default data directory; add --override "
+              "log.dirs=<directory>");
     EXPECT_TRUE(without_home({"log.dirs=/data"}));
     EXPECT_TRUE(without_home({"log.dir=/data"}));
 }
@@ -230,7 +231,7 @@ TEST(BrokerOptions, ADefaultGivesWayToAKeyThatMeansTheSame) {
 TEST(BrokerOptions, OfTwoKeysForTheDirectoryTheOneThatIsPassedOverIsTold) {
     const BrokerOptions told = options({"log.dir=/one", "log.dirs=/data"});
     EXPECT_EQ(told.node.metadata_dir, "/data");
-    EXPECT_EQ(told.warnings, (std::vector<std::string>{"log.dir=/one is passed over, since log.dirs=/data is set"}));
+    EXPECT_EQ(told.warnings, (std::vector<std::string>{"log.dir=/one is ignored, because log.dirs=/data is set"}));
 }
 
 // As the container's ENTRYPOINT and what a user adds to it.

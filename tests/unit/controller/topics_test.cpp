@@ -327,7 +327,7 @@ TEST_F(Partitions, of_an_internal_topic_stay_as_many_as_they_are) {
     auto request = more(5);
     request.topics[0].name = "__consumer_offsets";
     EXPECT_EQ(cluster.send(request).results.at(0).error_code, ErrorCode::invalid_partitions);
-    EXPECT_TRUE(refusal(request).ends_with("nothing of it would be found again.")) << refusal(request);
+    EXPECT_TRUE(refusal(request).ends_with("would no longer find them.")) << refusal(request);
 }
 
 TEST_F(Partitions, are_refused_when_assigned_wrongly) {

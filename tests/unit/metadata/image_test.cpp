@@ -361,7 +361,7 @@ TEST(FeatureLevels, only_levels_that_work_are_announced) {
 TEST(FeatureLevels, a_level_below_the_lowest_is_refused) {
     ImageBuilder builder = cluster();
     replay_all(builder, {feature("metadata.version", 6)});
-    EXPECT_NE(check_finalized_features(builder.image()).error().message.find("the lowest that works here is 7"),
+    EXPECT_NE(check_finalized_features(builder.image()).error().message.find("the lowest that Moldau supports is 7"),
               std::string::npos);
 }
 

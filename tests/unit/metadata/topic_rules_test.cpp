@@ -85,11 +85,11 @@ TEST(TopicRules, SpellingsOfValuesAreEqual) {
 }
 
 TEST(TopicRules, InvalidPartsAreRejectedWithTheReason) {
-    for (const auto& [key, value, reason] : {std::array{"r.partitions", "1-5", "no number"},
+    for (const auto& [key, value, reason] : {std::array{"r.partitions", "1-5", "not a number"},
                                              {"r.partitions", "5..1", "is empty"},
-                                             {"r.partitions", "0...5", "no range"},
-                                             {"r.replicas", "3|", "no range"},
-                                             {"r.replicas", "nan", "no number"},
+                                             {"r.partitions", "0...5", "not a range"},
+                                             {"r.replicas", "3|", "not a range"},
+                                             {"r.replicas", "nan", "not a number"},
                                              {"r.pattern", "(", "no regular"},
                                              {"r.prefix", "a*", "plain text"},
                                              {"a.b.replicas", "3", "no dot"},

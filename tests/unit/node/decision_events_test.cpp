@@ -56,8 +56,8 @@ TEST_F(DecisionEventsTest, OrderlyStopIsNoWarning) {
     EXPECT_EQ(decide(request), "");
     request.want_shut_down = true;
     EXPECT_EQ(decide(request),
-              "broker 1 hands over its partitions, because it stops in order\n"
-              "leader 1 -> 2, in-sync replicas [1,2] -> [2], because broker 1 stops in order\n");
+              "broker 1 hands over its partitions, because it is shutting down cleanly\n"
+              "leader 1 -> 2, in-sync replicas [1,2] -> [2], because broker 1 is shutting down cleanly\n");
 }
 
 TEST_F(DecisionEventsTest, UncleanElectionIsAWarning) {

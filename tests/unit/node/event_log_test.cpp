@@ -52,7 +52,7 @@ TEST_F(EventLogTest, ManyDifferentEventsAreCutButWarningsStay) {
     events.flush(now);
     ASSERT_EQ(lines.size(), 22U);
     EXPECT_EQ(lines[20], "t-1: unclean");
-    EXPECT_TRUE(lines[21].starts_with("30 more changes"));
+    EXPECT_TRUE(lines[21].starts_with("30 more partition changes"));
 }
 
 TEST_F(EventLogTest, FloodOfDifferentEventsIsCountedUntilTheWindowEnds) {
@@ -62,7 +62,7 @@ TEST_F(EventLogTest, FloodOfDifferentEventsIsCountedUntilTheWindowEnds) {
     }
     EXPECT_EQ(lines.size(), 200U);
     events.flush(events.next_flush());
-    EXPECT_TRUE(lines.back().starts_with("800 more changes"));
+    EXPECT_TRUE(lines.back().starts_with("800 more partition changes"));
     EXPECT_FALSE(events.is_flooded());
 }
 

@@ -46,7 +46,7 @@ std::optional<Refused> check(const DescribeClientQuotasRequest& request) {
             return Refused{ErrorCode::invalid_request, "A name belongs to match type 0, and to no other."};
     }
     if (types.contains("ip") && types.size() > 1)
-        return Refused{ErrorCode::invalid_request, "An ip has no quotas together with a user or client-id."};
+        return Refused{ErrorCode::invalid_request, "A quota for an ip cannot be combined with a user or client-id."};
     return std::nullopt;
 }
 

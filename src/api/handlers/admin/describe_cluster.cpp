@@ -56,8 +56,9 @@ Answer<protocol::DescribeClusterResponse> describe_cluster(Call& call, protocol:
         response.error_code = known ? ErrorCode::mismatched_endpoint_type : ErrorCode::unsupported_endpoint_type;
         response.error_message = protocol::Text(
             known
-                ? fmt::format("endpoints of type {} are told by a listener of that type; this one is of type {}",
-                              name_of(request.endpoint_type), name_of(here))
+                ? fmt::format(
+                      "endpoints of type {} can only be requested from a listener of that type; this one is of type {}",
+                      name_of(request.endpoint_type), name_of(here))
                 : fmt::format("there is no endpoint type {}; 1 are brokers, 2 are controllers", request.endpoint_type));
         if (controller && known && request.include_fenced_brokers) add_broker_addresses(call, response);
         co_return response;

@@ -35,7 +35,8 @@ struct Described {
 };
 
 Described no_room() {
-    return {ErrorCode::invalid_request, "there is no room for it in the answer: ask for fewer resources at a time", {}};
+    return {
+        ErrorCode::invalid_request, "there is no room for it in the response: ask for fewer resources at a time", {}};
 }
 
 Described describe_broker(const Call& call, const metadata::ConfigView& view, std::string_view name) {

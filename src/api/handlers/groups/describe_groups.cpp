@@ -60,7 +60,7 @@ Answer<protocol::DescribeGroupsResponse> describe_groups(Call& call, protocol::D
             continue;
         }
         if (described->error_code == ErrorCode::invalid_request && call.version() >= first_version_with_messages)
-            described->error_message = "there is no room for it in the answer: ask for fewer groups at a time";
+            described->error_message = "there is no room for it in the response: ask for fewer groups at a time";
         room.take(size_of(*described));
         const bool tells_operations = request.include_authorized_operations && described->error_code == ErrorCode::none;
         described->authorized_operations =

@@ -28,7 +28,7 @@ export function clientsPage({ signal }) {
       label: 'Filter by client, user, address or topic',
       text: (each) => [each.client_id, each.user, each.address, softwareOf(each), ...each.writes, ...each.reads].join(' '),
     },
-    empty: emptyState('user', 'No clients', 'Nobody is connected.'),
+    empty: emptyState('user', 'No clients', 'No client is connected.'),
     columns: [
       textColumn('Client id', (each) => each.client_id, (each) => [each.client_id || none, each.throttled && [' ', badge('Throttled', 'warn')]]),
       textColumn('User', (each) => each.user.replace(/^User:/, '')),

@@ -10,7 +10,7 @@ import { button, field, input, notice, select } from '../lib/widgets.js';
 /** @type {[string, string][]} */
 const formats = [['AVRO', 'Avro'], ['PROTOBUF', 'Protobuf'], ['JSON', 'JSON Schema']];
 export const levels = ['BACKWARD', 'BACKWARD_TRANSITIVE', 'FORWARD', 'FORWARD_TRANSITIVE', 'FULL', 'FULL_TRANSITIVE', 'NONE'];
-export const levelHint = 'BACKWARD: a new schema must read the data of the last one. FORWARD: the reverse. FULL: both. TRANSITIVE: of all versions.';
+export const levelHint = 'BACKWARD: a new schema must read the data of the last one. FORWARD: the reverse. FULL: both. TRANSITIVE: checked against all versions, not only the last.';
 
 /** @param {SchemaVersion} version */
 export function formatOf({ schemaType = 'AVRO' }) {

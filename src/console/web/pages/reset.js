@@ -9,7 +9,7 @@ import { card, field, input, notice, reveal, select } from '../lib/widgets.js';
 
 /** @param {{ members: number, steps: ResetStep[] }} plan */
 function previewOf({ members, steps }) {
-  if (steps.length === 0) return notice('warn', 'The group has no offsets there. Name a topic, and a target that is no shift.');
+  if (steps.length === 0) return notice('warn', 'The group has no offsets there. Name a topic, and choose a target other than a shift.');
   const adjusted = steps.filter((step) => step.notice).length;
   /** @type {Table<ResetStep>} */
   const table = new Table({
@@ -26,7 +26,7 @@ function previewOf({ members, steps }) {
     members > 0
       ? notice('warn', `The group has ${plural(members, 'member')}. Stop them before the reset.`)
       : notice('info', `The group will have ${plural(sum(steps.map((step) => step.lag)) ?? 0, 'record')} to read in these partitions.`),
-    adjusted > 0 && notice('warn', `The target is outside of the log for ${count(adjusted)} of these, which go to its nearest end.`),
+    adjusted > 0 && notice('warn', `The target is outside of the log for ${count(adjusted)} of these partitions. Their offsets are set to the start or end of the log, whichever is nearer.`),
     card(null, table.show(steps)),
   ];
 }

@@ -177,9 +177,8 @@ class Planner {
             if (existing == 0) {
                 missing.insert(name);
             } else if (existing != decided_partitions(name)) {
-                return report_partitioning(
-                    fmt::format("Internal topic {} has {} partitions, but the topology needs {}.", name, existing,
-                                decided_partitions(name)));
+                return report_partitioning(fmt::format("Internal topic {} has {}, but the topology needs {}.", name,
+                                                       counted(existing, "partition"), decided_partitions(name)));
             }
         }
         if (missing.empty()) return;
