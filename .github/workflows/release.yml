@@ -19,6 +19,8 @@ jobs:
       - name: Compare the tag with the program, the chart and the other tags
         id: tag
         run: packaging/release/check-tag "$GITHUB_REF_NAME" >> "$GITHUB_OUTPUT"
+      - name: Check that the changelog has the release notes
+        run: packaging/release/notes "$GITHUB_REF_NAME" "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
       - name: Reject a version that is published
         env:
           GH_TOKEN: ${{ github.token }}
@@ -73,7 +75,8 @@ jobs:
         working-directory: dist
         run: |
           sha256sum moldau* > SHA256SUMS
-          gh release create "$GITHUB_REF_NAME" --verify-tag --generate-notes --latest="$IS_LATEST" ./*
+          ../packaging/release/notes "$GITHUB_REF_NAME" "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" > "$RUNNER_TEMP/notes.md"
+          gh release create "$GITHUB_REF_NAME" --verify-tag --notes-file "$RUNNER_TEMP/notes.md" --latest="$IS_LATEST" ./*
 
   # A job of its own, so that a failed upload can be repeated although the release exists.
   registries:

@@ -100,5 +100,26 @@ class TagTest(unittest.TestCase):
         self.assertRegex(self.check("v99.0.0"), "^rejected: .* another version")
 
 
+class NotesTest(unittest.TestCase):
+    def print_notes(self, tag):
+        command = [ROOT / "packaging/release/notes", tag, "https://example.com/moldau"]
+        return subprocess.run(command, capture_output=True, text=True)
+
+    def test_notes_are_one_section_with_absolute_links(self):
+        notes = self.print_notes("v0.5.0").stdout
+        self.assertEqual(re.findall(r"Upgrade from \S+", notes), ["Upgrade from 0.4"])
+        self.assertIn("](https://example.com/moldau/blob/v0.5.0/docs/operating/runbook.md)", notes)
+        self.assertNotRegex(notes, r"\]\((?!https://)")
+
+    def test_present_version_has_notes(self):
+        version = yaml.safe_load((ROOT / "packaging/helm/moldau/Chart.yaml").read_text())["version"]
+        self.assertEqual(self.print_notes(f"v{version}").returncode, 0)
+
+    def test_version_without_a_section_is_rejected(self):
+        done = self.print_notes("v99.0.0")
+        self.assertEqual((done.returncode, done.stdout), (1, ""))
+        self.assertIn("## 99.0.0", done.stderr)
+
+
 if __name__ == "__main__":
     unittest.main()
