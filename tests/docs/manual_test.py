@@ -8,7 +8,7 @@ import unittest
 from collections.abc import Iterator
 from pathlib import Path
 
-from links_test import ROOT, find_pages, read_prose
+from links_test import LINK, ROOT, find_pages, read_prose
 
 sys.path.insert(0, str(ROOT / "tests/lib"))
 
@@ -16,6 +16,8 @@ import moldau_broker
 
 DOCS = ROOT / "docs"
 FOLDERS = ["start", "concepts", "operating", "reference", "internals"]
+RECORDS = DOCS / "internals/adr"
+RECORD_HEADINGS = ["Context", "Decision", "Rejected alternatives"]
 MAX_MANUAL_WORDS = 61_500
 MAX_INTERNALS_WORDS = 18_000
 MAX_README_WORDS = 600
@@ -73,6 +75,21 @@ class ManualTest(unittest.TestCase):
         self.assertLessEqual(sum(map(count_words, pages)) - internals, MAX_MANUAL_WORDS)
         self.assertLessEqual(internals, MAX_INTERNALS_WORDS)
         self.assertLessEqual(count_words(ROOT / "README.md"), MAX_README_WORDS)
+
+    def test_decision_records_have_one_layout(self) -> None:
+        records = sorted(set(RECORDS.glob("*.md")) - {RECORDS / "README.md"})
+        self.assertGreater(len(records), 30)
+        for record in records:
+            with self.subTest(record.name):
+                text = read_prose(record)
+                self.assertRegex(text, rf"\A# {record.name[:4]}: .+\n\n## Context\n")
+                self.assertIn(re.findall(r"(?m)^##? (.*)", text)[1:], (RECORD_HEADINGS, RECORD_HEADINGS[:2]))
+
+    def test_pages_for_users_link_to_no_decision_record(self) -> None:
+        pages = {page for page in find_pages(ROOT) if DOCS / "internals" not in page.parents} - {DOCS / "README.md"}
+        links = {(str(page.relative_to(ROOT)), link) for page in pages for link in LINK.findall(read_prose(page))}
+        self.assertGreater(len(links), 100)
+        self.assertEqual({each for each in links if "internals/adr" in each[1]}, set())
 
     def test_pages_in_messages_and_comments_exist(self) -> None:
         named = {(file, name) for file, text in read_sources(*SOURCE_FOLDERS) for name in PATH.findall(text)}
