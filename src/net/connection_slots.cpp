@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <moldau/base/plural.h>
+
 namespace moldau::net {
 
 std::size_t ConnectionSlots::limit_of(const std::string& host) const {

@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include <moldau/base/plural.h>
+
 namespace moldau::net {
 
 std::optional<std::string> RefusalLog::admit(runtime::TimePoint now, std::string line) {

@@ -176,7 +176,7 @@ class Planner {
         if (std::ranges::all_of(targets_, [&](Index each) { return has(partition.replicas, each); }))
             return fail(Errc::invalid, fmt::format("topic '{}' needs {} for its replicas, but only {} can take them. "
                                                    "Add or start brokers, or choose a lower replication factor",
-                                                   name.topic, counted(factor, "broker"), targets_.size()));
+                                                   name.topic, moldau::counted(factor, "broker"), targets_.size()));
         return fail(Errc::invalid, fmt::format("no broker has room for {}, which has {} MiB", to_text(name),
                                                (partition.size_bytes >> 20) + 1));
     }

@@ -7,6 +7,8 @@
 
 #include <fmt/ranges.h>
 
+#include <moldau/base/plural.h>
+
 namespace moldau::coordinator::streams {
 namespace {
 
