@@ -62,6 +62,12 @@ Result<std::optional<Cleanable>> LogCompaction::find_cleanable(Timestamp now, Of
         due = overdue;
     }
     if (!due) return std::nullopt;
+    // The job reads these files, and the latest aborts may still be in memory.
+    for (const auto& segment : files_.segments) {
+        auto written = segment->transaction_index().complete();
+        if (!written && is_shortage(written.error())) return std::nullopt;
+        if (!written) return std::unexpected(std::move(written).error());
+    }
     auto room = static_cast<std::uint64_t>(log_.config().segment_bytes);
     for (const CleanSource& each : closed) room = std::max(room, each.size_bytes);
     return Cleanable{.first_dirty = range.first_dirty,

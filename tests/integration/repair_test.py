@@ -56,6 +56,15 @@ class RepairTest(unittest.TestCase):
         repairs.damage_first_middle_and_last(self.replica)
         self.assert_repair_loses_only_the_named(before)
 
+    def test_lost_marker_after_the_last_checkpoint_is_not_taken_for_a_commit(self):
+        self.fill("--transaction-records", 10)
+        self.node.stop()
+        for name in (".kafka_cleanshutdown", "recovery-point-offset-checkpoint"):
+            (self.node.data / name).unlink()
+        path, position = repairs.find_markers(self.replica)[2]
+        repairs.overwrite(path, position + 62, 4)
+        self.assertIn("is therefore aborted", repairs.repair(self.properties).stdout)
+
     def test_missing_and_shortened_segments(self):
         self.fill()
         before = self.records()

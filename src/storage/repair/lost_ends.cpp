@@ -92,8 +92,10 @@ Result<> LostEndSearch::decide(const LogOptions& options, LogDamage& damage) con
     };
     for (DamagedSegment& segment : damage.segments) {
         for (SegmentDamage& each : segment.damage) {
-            for (LostEnd& end : each.lost_ends)
-                end.commits = !segment.is_missing || evidence.indexed_bases.contains(segment.base);
+            // The indexes have all aborts only up to the last checkpoint.
+            const bool is_indexed = (options.clean_shutdown || each.end <= options.recovery_point) &&
+                                    (!segment.is_missing || evidence.indexed_bases.contains(segment.base));
+            for (LostEnd& end : each.lost_ends) end.commits = is_indexed;
             std::erase_if(each.lost_ends, [&](const LostEnd& end) { return needs_no_marker(end, each); });
         }
     }

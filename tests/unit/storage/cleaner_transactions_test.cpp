@@ -57,6 +57,18 @@ TEST_F(CleanerTransactionsTest, AbortedRecordsGoAndReplaceNoCommittedOnes) {
     expect_nothing_open();
 }
 
+TEST_F(CleanerTransactionsTest, AbortAfterTheLastCheckpointDoesNotStopCompaction) {
+    open();
+    put("a", "1");
+    put("a", "2");
+    seal();
+    write(first_producer, {{"a", "aborted"}});
+    abort(first_producer);
+    const auto done = clean(wall_now);
+    ASSERT_TRUE(done) << done.error().message;
+    EXPECT_EQ(committed(), (Told{"a=2"}));
+}
+
 TEST_F(CleanerTransactionsTest, MarkersAndIndexEntriesGoAfterTheirBatches) {
     open();
     write(first_producer, {{"a", "aborted"}});
