@@ -53,6 +53,7 @@ struct Shell {
     BalancePort* balance = nullptr;
     std::shared_ptr<TopicListings> topic_listings{};  ///< null until a client needs one
     unsigned session_shard = 0;  ///< keeps the fetch sessions that begin here: this one, unless it is a spare shard
+    std::shared_ptr<std::size_t> lent_bytes = std::make_shared<std::size_t>(0);  ///< of its LentFrames
 
     Shell& on_shard(unsigned index) const { return *all[index]; }
     unsigned shard_count() const { return static_cast<unsigned>(all.size()); }

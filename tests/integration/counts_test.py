@@ -9,6 +9,7 @@ import unittest
 
 from integration import broker, create_topic  # first: it says where the others are
 
+import processes
 import secured
 import wire
 from system_calls import NotPermitted, SystemCalls
@@ -94,6 +95,23 @@ class Counts(unittest.TestCase):
         self.assertLessEqual(found["reads"], 5)
         self.assertLessEqual(found["syncs"], REQUESTS // 4)
         self.assertLessEqual(found["socket calls"], REQUESTS // 2)
+
+    def test_gathered_batch_does_not_keep_large_requests_in_memory_while_the_disk_is_slow(self):
+        create_topic(self.broker, "wide", 9)
+        for size in (20_000,) * 20 + (100,) * 3:
+            self.connection.produce("wide", wire.record_batch([bytes(size)]))
+        large = wire.record_batch([bytes(900_000)])
+        body = wire.produce_body("wide", [(0, self.batch), *((partition, large) for partition in range(1, 9))])
+        pid = self.broker.server.process.pid
+        numbers = [self.connection.next_id() for _ in range(20)]
+        with SystemCalls(pid, SYNCS, delay_s=processes.DEADLINE_S):
+            for number in numbers:
+                self.connection.socket.sendall(wire.request(wire.PRODUCE, wire.PRODUCE_VERSION, number, body))
+            resident_bytes = self.broker.server.resident_bytes()
+        for number in numbers:
+            wire.produced(self.connection.answer(number))
+        if not os.environ.get("MOLDAU_SANITIZE"):
+            self.assertLess(resident_bytes, 110 << 20)
 
     def test_a_medium_produce_enters_the_journal_without_being_read_back(self):
         self.batch = wire.record_batch([bytes(16 << 10)])

@@ -47,15 +47,17 @@ def calls_of(trace):
 class SystemCalls:
     """Those of all threads of `pid` while the block runs, as `calls`; NotPermitted where that is not allowed."""
 
-    def __init__(self, pid, names):
+    def __init__(self, pid, names, delay_s=0):
+        """With `delay_s`, each such call waits so long, or until the block ends."""
         self._pid, self._names = pid, names
+        self._delay = ["-e", f"inject={','.join(names)}:delay_enter={delay_s}s"] if delay_s else []
         self.calls = []
 
     def __enter__(self):
         self._directory = tempfile.TemporaryDirectory()
         self._output = pathlib.Path(self._directory.name) / "trace"
         self._strace = subprocess.Popen(["strace", "-f", "-yy", "-s", "0", "-e", f"trace={','.join(self._names)}", "-o",
-                                         str(self._output), "-p", str(self._pid)], stderr=subprocess.PIPE, text=True)
+                                         str(self._output), *self._delay, "-p", str(self._pid)], stderr=subprocess.PIPE, text=True)
         try:
             processes.wait_until(self._is_attached, "strace to attach", poll_s=processes.POLL_S)
         except TimeoutError:

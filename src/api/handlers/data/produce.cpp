@@ -49,7 +49,7 @@ void ProduceOperation::start() {
         return answer();
     }
     open_ = unappended_ = parts_.size();
-    if (acks_ == acks_of_all) lent_frame_ = std::make_shared<LentFrame>(home(), raw_);
+    if (acks_ == acks_of_all) lent_frame_ = LentFrame::take(shell_, raw_);
     CheckedProduces* checks = shell_.checked_produces.get();
     if (checks == nullptr || checks->decide_now(*raw_.peer, checked_, *this)) return send_out(parts_.size());
     checks->wait(*raw_.peer, checked_, *this, [keep = shared_from_this()] { keep->send_out(keep->parts_.size()); });
