@@ -20,21 +20,25 @@ bool GatheredBatches::is_full() const {
     return size_bytes_ >= enough_gathered_bytes;
 }
 
-bool GatheredBatches::reserve(runtime::File& file, std::uint64_t position, std::size_t size,
+void GatheredBatches::reserve(runtime::File& file, std::uint64_t position, std::size_t size,
                               std::uint64_t max_file_bytes) {
     const std::uint64_t step = std::min(position / size_per_reservation, max_reservation_bytes);
-    if (!can_reserve_ || step < 2 * size) return false;
+    if (has_room(position, size) || !can_reserve_ || size > max_gathered_batch_bytes || step < 2 * size) return;
     const std::uint64_t begin = std::max(position, reserved_end_);
     const std::uint64_t end = std::max(std::min(position + step, max_file_bytes), position + size);
     can_reserve_ = file.reserve(begin, end - begin);
     if (can_reserve_) reserved_end_ = end;
-    return can_reserve_;
 }
 
-bool GatheredBatches::add(runtime::File& file, std::uint64_t position, ByteView batch, const BufferOwner& owner,
-                          std::uint64_t max_file_bytes) {
-    if (failure_ || batch.size() > max_gathered_batch_bytes) return false;
-    if (position + batch.size() > reserved_end_ && !reserve(file, position, batch.size(), max_file_bytes)) return false;
+std::size_t GatheredBatches::count_last(std::uint64_t bytes) const {
+    std::size_t count = 0;
+    std::uint64_t sum = 0;
+    while (sum < bytes && count < batches_.size()) sum += batches_[batches_.size() - ++count].size();
+    return sum == bytes ? count : 0;
+}
+
+bool GatheredBatches::add(std::uint64_t position, ByteView batch, const BufferOwner& owner) {
+    if (failure_ || batch.size() > max_gathered_batch_bytes || !has_room(position, batch.size())) return false;
     batches_.push_back(batch);
     owners_.push_back(owner);
     size_bytes_ += batch.size();

@@ -126,9 +126,9 @@ void Log::write_gathered() {
 Result<> Log::append_to_active(std::span<const ByteView> batches, std::uint64_t bytes, Timestamp now,
                                const BufferOwner& owner) {
     std::uint64_t position = active().size_bytes();
-    // A log without a flush in flight is not busy, so a batch would wait alone.
-    const bool is_gathered = owner && batches.size() == 1 && flush_in_flight() &&
-                             active().gather(batches.front(), owner, static_cast<std::uint64_t>(config_.segment_bytes));
+    const bool is_gathered =
+        owner && batches.size() == 1 &&
+        active().gather(batches.front(), owner, flush_in_flight(), static_cast<std::uint64_t>(config_.segment_bytes));
     if (!is_gathered) MOLDAU_CHECK(write_to_active(batches, bytes));
     for (const ByteView each : batches) {
         note_appended(StoredBatch(each).view(), position, now);

@@ -80,9 +80,11 @@ Result<> Segment::write(std::span<const ByteView> parts, std::uint64_t bytes, bo
     return {};
 }
 
-bool Segment::gather(ByteView batch, const BufferOwner& owner, std::uint64_t max_segment_bytes) {
+bool Segment::gather(ByteView batch, const BufferOwner& owner, bool is_busy, std::uint64_t max_segment_bytes) {
     const auto log_file = gathered_.is_full() ? file() : open_file();
-    if (!log_file || !gathered_.add(**log_file, size_, batch, owner, max_segment_bytes)) return false;
+    if (!log_file) return false;
+    if (is_busy) gathered_.reserve(**log_file, size_, batch.size(), max_segment_bytes);
+    if (!gathered_.add(size_, batch, owner)) return false;
     size_ += batch.size();
     dirty = true;
     return true;

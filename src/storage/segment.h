@@ -65,11 +65,12 @@ class Segment {
 
     /// Writes behind the end. On failure the file is as before, or `*broken` is set. Requires: active.
     Result<> write(std::span<const ByteView> parts, std::uint64_t bytes, bool* broken);
-    /// Appends the batch without a write. Returns false if write() has to take it. Requires: active.
-    bool gather(ByteView batch, const BufferOwner& owner, std::uint64_t max_segment_bytes);
+    /// Appends the batch without a write. Returns false if write() has to take it. Only a segment that `is_busy` reserves
+    /// further room for that. Requires: active.
+    bool gather(ByteView batch, const BufferOwner& owner, bool is_busy, std::uint64_t max_segment_bytes);
     /// Returns the size without the gathered batches.
     std::uint64_t written_bytes() const { return size_ - gathered_.size_bytes(); }
-    const BufferOwner* owner_of_gathered(ByteView last_batch) const { return gathered_.owner_of(last_batch); }
+    const GatheredBatches& gathered() const { return gathered_; }
     /// Enters a batch that stands at `position` into timestamps and indexes. Requires: active; batches in order.
     void note(const protocol::BatchView& batch, std::uint64_t position, std::uint64_t size_bytes,
               std::int32_t index_interval_bytes);

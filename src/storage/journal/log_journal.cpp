@@ -7,6 +7,56 @@
 #include "../segment.h"
 
 namespace moldau::storage {
+namespace {
+
+/// Adds entries for the bytes of a segment from `position` on.
+struct EntryWriter {
+    JournalEntries& entries;
+    JournalToken token;
+    Segment& segment;
+
+    void copy(std::uint64_t position, std::span<const ByteView> parts) const {
+        const std::size_t start = add_header();
+        for (const ByteView part : parts) entries.copied.insert(entries.copied.end(), part.begin(), part.end());
+        fill_header(start, position, ByteView(entries.copied).subspan(start + JournalEntry::header_bytes));
+    }
+
+    /// Each of the last `count` gathered batches gets an entry.
+    void borrow(std::uint64_t position, std::size_t count) const {
+        const GatheredBatches& gathered = segment.gathered();
+        for (std::size_t i = gathered.batches().size() - count; i < gathered.batches().size(); ++i) {
+            const ByteView batch = gathered.batches()[i];
+            fill_header(add_header(), position, batch);
+            entries.borrow(batch, gathered.owners()[i]);
+            position += batch.size();
+        }
+    }
+
+    bool read_back(std::uint64_t position, std::size_t size) const {
+        const std::size_t start = add_header();
+        entries.copied.resize(entries.copied.size() + size);
+        const MutableBytes records = MutableBytes(entries.copied).last(size);
+        const auto file = segment.file();
+        if (!file || (*file)->read_at(records, position).value_or(0) != size) {
+            entries.copied.resize(start);
+            return false;
+        }
+        fill_header(start, position, records);
+        return true;
+    }
+
+    std::size_t add_header() const {
+        entries.copied.resize(entries.copied.size() + JournalEntry::header_bytes);
+        return entries.copied.size() - JournalEntry::header_bytes;
+    }
+
+    void fill_header(std::size_t start, std::uint64_t position, ByteView records) const {
+        JournalEntry{token, segment.base(), static_cast<std::uint32_t>(position), records}.encode_header(
+            &entries.copied[start]);
+    }
+};
+
+}  // namespace
 
 // Changed leader epochs need no flush of their own: recovery finds them in the batches after the recovery point.
 bool LogJournal::can_flush(std::size_t max_bytes) const {
@@ -40,27 +90,16 @@ std::optional<JournalFlush> LogJournal::begin_flush(JournalEntries& entries, std
     MOLDAU_ASSERT(appended.empty() || would_read_back(appended));
     const std::uint64_t position = flushes_ > 0 ? submitted_bytes_ : files_.active().flushed_bytes;
     const std::size_t size = files_.active().size_bytes() - position;
-    Bytes& copied = entries.copied;
-    const std::size_t start = copied.size();
-    copied.resize(start + JournalEntry::header_bytes);
-    const BufferOwner* owner = appended.size() == 1 ? files_.active().owner_of_gathered(appended.front()) : nullptr;
+    const EntryWriter writer{entries, token_, files_.active()};
     if (const Bytes kept = std::exchange(copy_, {}); kept.size() == size) {
-        copied.insert(copied.end(), kept.begin(), kept.end());
-    } else if (owner != nullptr) {
-        entries.borrow(appended.front(), *owner);
+        writer.copy(position, std::array{ByteView(kept)});
+    } else if (const std::size_t count = files_.active().gathered().count_last(size); count > 0) {
+        writer.borrow(position, count);
     } else if (!appended.empty()) {
-        for (const ByteView batch : appended) copied.insert(copied.end(), batch.begin(), batch.end());
-    } else {
-        copied.resize(copied.size() + size);
-        const auto file = files_.active().file();
-        if (!file || (*file)->read_at(MutableBytes(copied).last(size), position).value_or(0) != size) {
-            copied.resize(start);
-            return std::nullopt;
-        }
+        writer.copy(position, appended);
+    } else if (!writer.read_back(position, size)) {
+        return std::nullopt;
     }
-    const ByteView records = owner != nullptr ? appended.front() : ByteView(copied).last(size);
-    JournalEntry{token_, files_.active().base(), static_cast<std::uint32_t>(position), records}.encode_header(
-        &copied[start]);
     has_entries_ = true;
     ++flushes_;
     submitted_bytes_ = files_.active().size_bytes();
