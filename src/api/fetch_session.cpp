@@ -152,7 +152,7 @@ FetchSessions::Begun FetchSessions::begin(const protocol::FetchRequest& request,
         session->uses_topic_ids = uses_topic_ids;
         session->owner = owner;
         session->partitions.update(request);
-        forget_idle();
+        forget_if_crowded();
         if (request.session_epoch == initial_epoch) keep(session);
         return {.session = std::move(session)};
     }
@@ -172,7 +172,7 @@ FetchSessions::Begun FetchSessions::begin(const protocol::FetchRequest& request,
     session->partitions.update(request);
     session->partitions.forget(request);
     session->last_used = shard_.now();
-    forget_idle();
+    forget_if_crowded();
     if (session->partitions.size() == 0) {
         sessions_.erase(known);
         return {.session = unkept(), .incremental = true};
@@ -187,8 +187,8 @@ FetchSessions::Begun FetchSessions::begin(const protocol::FetchRequest& request,
 
 FetchSessions::Begun FetchSessions::begin_or_repeat(const protocol::FetchRequest& request, std::int16_t version,
                                                     std::string_view owner, std::uint64_t connection) {
-    const auto known = ends_session(request) ? remembered_.find(connection) : remembered_.end();
-    if (known != remembered_.end()) {
+    const auto known = ends_session(request) ? remembered_->by_connection.find(connection) : remembered_->by_connection.end();
+    if (known != remembered_->by_connection.end()) {
         const std::shared_ptr<FetchSession> last = known->second;
         // News of another shard may be on its way. That is harmless only for a request that waits for it.
         const bool waits = request.max_wait_ms > 0 && request.min_bytes > 0 && request.max_bytes > 0;
@@ -198,10 +198,10 @@ FetchSessions::Begun FetchSessions::begin_or_repeat(const protocol::FetchRequest
         if (waits && is_alike && !gets_session && request.session_id == 0 && !last->in_use &&
             last->partitions.repeat(request)) {
             last->last_used = shard_.now();
-            forget_idle();
+            forget_if_crowded();
             return {.session = last};
         }
-        remembered_.erase(known);
+        remembered_->by_connection.erase(known);
     }
     Begun begun = begin(request, version >= first_fetch_with_topic_ids, owner);
     if (begun.session) {
@@ -212,18 +212,25 @@ FetchSessions::Begun FetchSessions::begin_or_repeat(const protocol::FetchRequest
 }
 
 void FetchSessions::remember(const std::shared_ptr<FetchSession>& session, std::uint64_t connection) {
-    if (max_sessions_ > 0 && !is_crowded()) remembered_.insert_or_assign(connection, session);
+    if (max_sessions_ == 0 || is_crowded()) return;
+    remembered_->by_connection.insert_or_assign(connection, session);
+    if (!std::exchange(remembered_->has_timer, true)) forget_idle_later(shard_, remembered_);
 }
 
-void FetchSessions::forget_idle() {
-    if (remembered_.empty()) return;
-    if (is_crowded()) return remembered_.clear();
-    const runtime::TimePoint now = shard_.now();
-    if (now < next_forgetting_) return;
-    next_forgetting_ = now + remembered_age;
-    std::erase_if(remembered_, [now](const auto& each) {
-        return !each.second->in_use && now - each.second->last_used >= remembered_age;
+void FetchSessions::forget_idle_later(runtime::Shard& shard, const std::shared_ptr<Remembered>& remembered) {
+    shard.timers().add(shard.now() + remembered_age, [&shard, held = std::weak_ptr(remembered)] {
+        const std::shared_ptr<Remembered> alive = held.lock();
+        if (!alive) return;
+        std::erase_if(alive->by_connection, [now = shard.now()](const auto& each) {
+            return !each.second->in_use && now - each.second->last_used >= remembered_age;
+        });
+        alive->has_timer = !alive->by_connection.empty();
+        if (alive->has_timer) forget_idle_later(shard, alive);
     });
+}
+
+void FetchSessions::forget_if_crowded() {
+    if (is_crowded() && !remembered_->by_connection.empty()) remembered_->by_connection.clear();
 }
 
 bool FetchSessions::find_room() {

@@ -121,6 +121,7 @@ struct FetchSession {
     std::int16_t version = 0;
     std::string owner;          ///< the principal, which alone can use and end it
     metadata::RawRecords acls;  ///< with which its partitions were checked
+    std::vector<std::string> groups;  ///< of the principal at that time
     FetchPartitions partitions;
     runtime::Signal changed;  ///< an entry became dirty
     runtime::TimePoint last_used;
@@ -176,14 +177,21 @@ class FetchSessions {
     bool is_crowded() const { return *kept_ > max_partitions_; }
 
  private:
+    struct Remembered {
+        std::unordered_map<std::uint64_t, std::shared_ptr<FetchSession>> by_connection;
+        bool has_timer = false;
+    };
+
+    /// Sets a timer that forgets the requests of connections that have stopped fetching, for as long as there are any.
+    static void forget_idle_later(runtime::Shard& shard, const std::shared_ptr<Remembered>& remembered);
     std::shared_ptr<FetchSession> unkept() const { return std::make_shared<FetchSession>(shard_, kept_); }
     /// Gives it an id, where there is room.
     void keep(const std::shared_ptr<FetchSession>& session);
     bool make_room();
     /// Returns whether another session can be kept, after the eviction of old ones.
     bool find_room();
-    /// Forgets the remembered requests of connections that have stopped fetching, or all if they take others' room.
-    void forget_idle();
+    /// Forgets all remembered requests if they take the room of others.
+    void forget_if_crowded();
 
     std::size_t max_sessions_;
     runtime::Shard& shard_;
@@ -192,8 +200,7 @@ class FetchSessions {
     std::shared_ptr<std::size_t> kept_ = std::make_shared<std::size_t>(0);  // partitions; a fetch may outlive this
     std::map<std::int32_t, std::shared_ptr<FetchSession>> sessions_;
     runtime::TimePoint next_eviction_ = runtime::TimePoint::min();  // no session is old enough before
-    std::unordered_map<std::uint64_t, std::shared_ptr<FetchSession>> remembered_;  // by connection
-    runtime::TimePoint next_forgetting_ = runtime::TimePoint::min();
+    std::shared_ptr<Remembered> remembered_ = std::make_shared<Remembered>();  // its timer may outlive this
 };
 
 }  // namespace moldau::api

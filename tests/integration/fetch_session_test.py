@@ -13,7 +13,7 @@ import wire
 VERSION = 7  # the first with sessions
 TOPIC, PARTITIONS = "sessions", 4
 CORRUPT_MESSAGE, UNKNOWN_TOPIC_OR_PARTITION, FETCH_SESSION_ID_NOT_FOUND = 2, 3, 70
-DESCRIBE_TOPIC_PARTITIONS = 75
+INVALID_REQUEST, DESCRIBE_TOPIC_PARTITIONS = 42, 75
 
 
 def body(session, epoch, offsets, max_bytes, min_bytes=1):
@@ -147,6 +147,11 @@ class FetchSessions(WithBroker):
         self.fetch(0, -1, {partition: end for partition, (end, _) in parse(repeated)[1].items()}, 1 << 20)
         run("topic", "delete", TOPIC, "--bootstrap", self.broker.address)
         self.assertEqual(errors(self.ask(0, -1, offsets, 1 << 20)), (0, UNKNOWN_TOPIC_OR_PARTITION))
+
+    def test_oversized_name_of_a_topic_is_rejected(self):
+        topic = wire.text("x" * 30_000) + wire.array([struct.pack(">iqqi", n, 0, -1, 1000) for n in range(500)])
+        request = struct.pack(">iiiibii", -1, 200, 1, 1000, 0, 0, 0) + wire.array([topic]) + wire.array([])
+        self.assertEqual(errors(self.connection.call(wire.FETCH, VERSION, request)), (INVALID_REQUEST, None))
 
     def test_any_connection_ends_a_session(self):
         for _ in range(4):  # each on the shard with the fewest connections

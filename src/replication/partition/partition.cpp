@@ -135,6 +135,7 @@ void Partition::lead(const Assignment& assignment) {
     is_cut_off_ = false;
     copying.has_unsaved_tail_ = false;
     if (core_.wants_flush()) tools_.flusher.flush_now(*log_);
+    fetch_waiters_.fire(tools_.shard);  // consumers that wait with the old epoch are fenced
     on_progress();
     abort_foreign_transactions();
 }
@@ -186,6 +187,7 @@ void Partition::on_isr_answer(const IsrAnswer& answer) {
 }
 
 void Partition::set_config(const PartitionConfig& config, const storage::LogConfig& log_config) {
+    if (config.access.serves_consumers != config_.access.serves_consumers) fetch_waiters_.fire(tools_.shard);
     config_ = config;
     share_validator_config();
     log_->set_config(log_config);

@@ -140,7 +140,7 @@ void PartitionCopying::take_over(const LeaderState& leader) {
     if (auto* follower = partition_.as<role::Follower>()) follower->lags = leader.high_watermark > end;
     partition_.core_.follow(std::clamp(leader.high_watermark, partition_.core_.high_watermark(),
                                        std::max(partition_.core_.high_watermark(), end)));
-    static_cast<void>(log_.advance_log_start(std::min(leader.log_start, end)));
+    if (log_.advance_log_start(std::min(leader.log_start, end))) partition_.fetch_waiters_.fire(tools_.shard);
     partition_.on_progress();  // consumers may wait here, too
 }
 
@@ -175,6 +175,7 @@ Result<> PartitionCopying::truncate(Offset end, LeaderEpoch epoch) {
     partition_.core_.follow(std::min(partition_.core_.high_watermark(), log_.log_end()));
     partition_.told_committed_ = partition_.core_.high_watermark();
     log_.on_high_watermark(partition_.told_committed_);  // the log has read its transactions again
+    partition_.fetch_waiters_.fire(tools_.shard);
     if (!position().is_kept) tools_.flusher.flush_now(log_);
     return {};
 }

@@ -115,8 +115,7 @@ TEST_F(RememberedFetchTest, AnyOtherRequestBeginsAgain) {
 }
 
 TEST_F(RememberedFetchTest, RequestOfASilentConnectionIsForgotten) {
-    shard.advance(21s);
-    repeat(waiting({5}), 8);
+    for (int i = 0; i < 2; ++i) shard.advance(10s);
     EXPECT_EQ(first.use_count(), 1);
 }
 

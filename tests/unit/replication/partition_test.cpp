@@ -7,8 +7,8 @@ namespace {
 
 using protocol::ErrorCode;
 
-constexpr AppendRequest acks_one{.acks_all = false, .produce_version = 9};
-constexpr AppendRequest acks_all{.acks_all = true, .produce_version = 9};
+const AppendRequest acks_one{.acks_all = false, .produce_version = 9};
+const AppendRequest acks_all{.acks_all = true, .produce_version = 9};
 
 class PartitionTest : public PartitionFixture {
  protected:
@@ -132,6 +132,16 @@ TEST_F(PartitionTest, AnAppendThatWasTakenBackIsGoneForGoodWithinSeconds) {
     shard.advance(std::chrono::seconds(3));
     settle();
     EXPECT_GT(disk.syncs, syncs);
+}
+
+TEST_F(PartitionTest, NewLeaderEpochWakesWaitingConsumers) {
+    int woken = 0;
+    const auto waiter = std::make_shared<FetchWaiter>(shard, [&] { ++woken; });
+    static_cast<void>(partition->read({.offset = Offset(0), .max_bytes = 1000}, waiter));
+    Assignment assignment;
+    assignment.leader_epoch = LeaderEpoch(5);
+    partition->lead(assignment);
+    EXPECT_EQ(woken, 1);
 }
 
 TEST_F(PartitionTest, WhoWaitsIsToldWhenThePartitionIsLedNoMore) {

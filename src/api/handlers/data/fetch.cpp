@@ -85,6 +85,12 @@ class FetchQuotas {
     std::optional<Meter> time_;
 };
 
+/// Each partition of a fetch keeps a copy of its topic's name, and no topic has a name of half this size.
+bool names_oversized_topic(const FetchRequest& request) {
+    constexpr std::size_t max_name_bytes = 512;
+    return std::ranges::any_of(request.topics, [](const auto& each) { return each.topic.view().size() > max_name_bytes; });
+}
+
 /// The frame goes before the wait, which may be long: nothing of the request borrows from it any more.
 void release_frame(Call& call, FetchRequest& request) {
     for (auto& topic : request.topics) topic.topic = topic.topic.owned();
@@ -135,9 +141,10 @@ runtime::Task<FetchAnswer> FetchOperation::run() {
     session_->in_use = true;
     // Partitions without news are not read, so they would report a revoked right late.
     const metadata::RawRecords& acls = shell_.node.view(shell_.shard).image->acls;
-    if (!(session_->acls == acls))
+    if (!(session_->acls == acls) || session_->groups != peer.groups)
         session_->partitions.for_each([this](FetchEntry& entry) { session_->partitions.mark_dirty(entry); });
     session_->acls = acls;
+    session_->groups = peer.groups;
     if (is_follower()) session_->pulse->last = shell_.shard.now();
     // The session knows them now: who waits long need not keep them.
     request_.topics = {};
@@ -173,6 +180,11 @@ runtime::Task<FetchAnswer> FetchOperation::run() {
 }
 
 Answer<net::Response> fetch(Call& call, FetchRequest& request) {
+    if (names_oversized_topic(request)) {
+        FetchResponse refusal;
+        refusal.error_code = ErrorCode::invalid_request;
+        co_return encode_response(call.request, refusal);
+    }
     release_frame(call, request);
     FetchQuotas quotas(call, request);
     const bool is_admitted = quotas.admit(request);
