@@ -256,7 +256,7 @@ Result<> Process::start_monitor() {
     } else if (!options_.http.is_optional) {
         return std::unexpected(std::move(bound).error().within("moldau.http.listener"));
     } else {
-        log::warn("no metrics: {}; moldau.http.listener names another address", bound.error().message);
+        log::warn("no metrics: {}; to serve them, set moldau.http.listener to another address", bound.error().message);
     }
     return {};
 }

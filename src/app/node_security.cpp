@@ -272,7 +272,8 @@ void NodeSecurity::write_audit_log(bool is_last) {
     if (unwritten_.empty()) return;
     const Result<> written = posix::append_private(services_->settings.audit_file, bytes_of(unwritten_));
     if (written) unwritten_.clear();
-    if (!written && !has_failed) log::error("moldau.audit.file: {}", written.error().message);
+    if (!written && !has_failed)
+        log::error("cannot write audit events to moldau.audit.file: {}", written.error().message);
 }
 
 void NodeSecurity::finish() {

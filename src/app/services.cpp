@@ -115,7 +115,7 @@ Task<Result<>> Services::start(const Kind& kind, const ServiceOptions& options, 
     if (bound) {
         log::info("{} on http{}://{}", kind.name, running.host->tls ? "s" : "", runtime::to_text(*bound));
     } else if (options.is_optional) {
-        log::warn("no {}: {}; {} names another address", kind.name, bound.error().message, kind.setting);
+        log::warn("no {}: {}; to serve it, set {} to another address", kind.name, bound.error().message, kind.setting);
     } else {
         co_return std::unexpected(std::move(bound).error().within(kind.setting));
     }

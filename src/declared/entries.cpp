@@ -70,10 +70,10 @@ void declare_acls(metadata::Acl acl, const YamlValue& name, const YamlValue& ope
     if (const Result<> valid = check_acl_host(acl.host); !valid && !host.is_exact())
         host.reject(fmt::format("{}. To store it anyway, write {{exact: '{}'}}", valid.error().message, acl.host));
     if (names_impossible_topic(acl) && !name.is_exact())
-        entry.reject(
-            fmt::format("no topic is called '{0}'; write an entry for each topic, and a prefix as a pattern without a "
-                        "star. To store it anyway, write {{exact: '{0}'}}",
-                        acl.name));
+        entry.reject(fmt::format(
+            "'{0}' is not a valid topic name; write an entry for each topic, and a prefix as a pattern without a "
+            "star. To store it anyway, write {{exact: '{0}'}}",
+            acl.name));
     const std::vector<std::string> names = operations.names();
     if (names.empty()) operations.reject(operations.key() + " is empty");
     for (const std::string& list : names) {

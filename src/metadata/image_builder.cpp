@@ -398,7 +398,7 @@ Delta ImageBuilder::take_delta() {
 }
 
 Result<> replay_record(const protocol::BatchView& batch, const protocol::RecordView& record, ImageBuilder& into) {
-    if (!record.value) return fail(Errc::corrupt, "a metadata record without value");
+    if (!record.value) return fail(Errc::corrupt, "the metadata is damaged: it has a metadata record without value");
     const Provenance provenance{.last_offset = batch.base_offset() + record.offset_delta,
                                 .last_epoch = batch.partition_leader_epoch(),
                                 .last_timestamp = protocol::timestamp_of(batch, record)};

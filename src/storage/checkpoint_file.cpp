@@ -47,17 +47,23 @@ Result<std::vector<std::vector<std::string_view>>> decode_checkpoint(std::string
     if (text.empty()) return std::vector<std::vector<std::string_view>>{};
     const std::string_view version = take_line(text);
     if (version != "0")
-        return fail(Errc::invalid, fmt::format("version '{}' of a checkpoint; only version 0 is supported", version));
+        return fail(Errc::invalid, fmt::format("the file is damaged or has an unknown format: it declares version '{}' "
+                                               "of a checkpoint; only version 0 is supported",
+                                               version));
     const std::string_view count_line = take_line(text);
     const auto count = parse_integer(count_line);
-    if (!count || *count < 0) return fail(Errc::invalid, fmt::format("'{}' is not a count of entries", count_line));
+    if (!count || *count < 0)
+        return fail(Errc::invalid,
+                    fmt::format("the file is damaged: '{}' is not a count of entries, which its second line must be",
+                                count_line));
     std::vector<std::vector<std::string_view>> entries;
     while (!text.empty()) {
         auto words = words_of(take_line(text));
         if (!words.empty()) entries.push_back(std::move(words));
     }
     if (static_cast<std::int64_t>(entries.size()) != *count)
-        return fail(Errc::invalid, fmt::format("{} entries announced, {} found", *count, entries.size()));
+        return fail(Errc::invalid,
+                    fmt::format("the file is damaged: {} entries announced, {} found", *count, entries.size()));
     return entries;
 }
 
@@ -76,7 +82,7 @@ Result<OffsetsByPartition> decode_offset_checkpoint(std::string_view text) {
         const auto partition = words.size() == 3 ? parse_integer(words[1]) : std::nullopt;
         const auto offset = words.size() == 3 ? parse_integer(words[2]) : std::nullopt;
         if (!partition || !offset || *partition < 0 || *partition > INT32_MAX)
-            return fail(Errc::invalid, "a line is not '<topic> <partition> <offset>'");
+            return fail(Errc::invalid, "the file is damaged: a line is not '<topic> <partition> <offset>'");
         offsets[{std::string(words[0]), PartitionIndex(static_cast<std::int32_t>(*partition))}] = Offset(*offset);
     }
     return offsets;

@@ -28,7 +28,8 @@ void IndexFile::start_empty() {
 Result<> IndexFile::adopt(std::uint64_t size_bytes) {
     if (size_bytes % entry_size_ != 0)
         return fail(Errc::corrupt,
-                    fmt::format("{} has {} bytes, which is not a multiple of {}", path_, size_bytes, entry_size_));
+                    fmt::format("{} has {} bytes, which is not a multiple of {}, so the index is damaged", path_,
+                                size_bytes, entry_size_));
     count_ = written_ = size_bytes / entry_size_;
     in_memory_ = false;
     first_key_.reset();
@@ -130,8 +131,9 @@ Result<> IndexFile::read_slots(std::size_t first, std::size_t count, std::uint8_
     const std::size_t size = count * entry_size_;
     MOLDAU_TRY(read, file->read_at({into, size}, first * entry_size_));
     if (read != size)
-        return fail(Errc::corrupt, fmt::format("{} ends at {} bytes, {} were there when the log was opened", path_,
-                                               first * entry_size_ + read, count_ * entry_size_));
+        return fail(Errc::corrupt,
+                    fmt::format("{} ends at {} bytes, {} were there when the log was opened, so the index is damaged",
+                                path_, first * entry_size_ + read, count_ * entry_size_));
     remember_edges(first, count, into);
     return {};
 }

@@ -77,7 +77,7 @@ Result<LeaderEpochCache> LeaderEpochCache::decode(std::string_view text) {
         const auto epoch = words.size() == 2 ? parse_integer(words[0]) : std::nullopt;
         const auto start = words.size() == 2 ? parse_integer(words[1]) : std::nullopt;
         if (!epoch || !start || *epoch < 0 || *epoch > INT32_MAX || *start < 0)
-            return fail(Errc::invalid, "a line is not '<epoch> <start offset>'");
+            return fail(Errc::invalid, "the file is damaged: a line is not '<epoch> <start offset>'");
         cache.assign(LeaderEpoch(static_cast<std::int32_t>(*epoch)), Offset(*start));
     }
     return cache;

@@ -28,7 +28,7 @@ Result<std::optional<TimestampAndOffset>> find_record(const BatchView& batch, Of
     if (batch.count() == 1 && batch.last_offset_delta() == 0 && batch.base_offset() >= from &&
         matches(batch.max_timestamp()))
         return TimestampAndOffset{batch.max_timestamp(), batch.base_offset(), batch.partition_leader_epoch()};
-    if (!batch.codec()) return fail(Errc::corrupt, "a batch of an unknown codec");
+    if (!batch.codec()) return fail(Errc::corrupt, "the log is damaged: it has a batch of an unknown codec");
     protocol::RecordWalk records(batch, decompressor, max_decompressed_bytes);
     protocol::RecordSkeleton record;
     while (records.next(record)) {

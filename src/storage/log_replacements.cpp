@@ -106,10 +106,9 @@ Result<Offset> LogLoader::end_of_staged(const std::vector<Marked>& staged) {
         has_next = replaced_end <= end;
     }
     if (!has_next)
-        return refuse(
-            {Errc::corrupt,
-             fmt::format("{} ends at offset {}, but none of the segments that it was compacted from ends there",
-                         stored_.path_of(last), end)});
+        return refuse({Errc::corrupt, fmt::format("{} ends at offset {}, but none of the segments that it was "
+                                                  "compacted from ends there; a file is damaged or missing",
+                                                  stored_.path_of(last), end)});
     return end;
 }
 

@@ -186,7 +186,9 @@ Result<> Log::restart_at(const LogState& state, Timestamp now) {
     MOLDAU_ASSERT(state.end > log_end_ && state.epochs.earliest());
     if (files_.segments.size() > 1 || size_bytes() > 0 || flush_in_flight() || truncation_unsynced_ ||
         journal.has_entries())
-        return fail(Errc::would_block, "the replica has not released its segments yet");
+        return fail(Errc::would_block,
+                    "the replica has not released its segments yet; it can restart at a later offset only once its "
+                    "local log is empty");
     ProducerState producers;
     MOLDAU_CHECK(producers.decode_snapshot(state.producer_snapshot, state.end));
     if (state.epochs.latest_epoch() < config_.foreign_end) producers.make_foreign();

@@ -26,7 +26,8 @@ Result<std::optional<UnreadRecord>> UnreadSearch::find_first(Offset from, Offset
         BatchScanner scanner(*file, found.position, found.position + found.size_bytes, BatchScanner::Depth::headers,
                              files_.scratch);
         if (!scanner.next())
-            return fail(Errc::corrupt, fmt::format("{}: offset {} cannot be read", files_.directory, from));
+            return fail(Errc::corrupt,
+                        fmt::format("{}: offset {} cannot be read from its segment", files_.directory, from));
         const protocol::BatchView& batch = scanner.batch();
         const Offset offset = std::max(std::exchange(from, found.last_offset + 1), found.base_offset);
         if (batch.is_control()) aborting.erase(batch.producer_id());

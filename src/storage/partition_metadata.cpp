@@ -36,7 +36,8 @@ Result<std::optional<TopicId>> read_partition_metadata(runtime::Disk& disk, cons
     const auto id_text = value_of(text_of(*content), "topic_id");
     const auto id = id_text ? Uuid::parse(*id_text) : std::nullopt;
     if (!version || *version != "0" || !id)
-        return fail(Errc::invalid, fmt::format("{} is not 'version: 0' and 'topic_id: <id>'", path));
+        return fail(Errc::invalid,
+                    fmt::format("{} is damaged: its content is not 'version: 0' and 'topic_id: <id>'", path));
     return id;
 }
 

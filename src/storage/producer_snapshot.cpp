@@ -108,7 +108,8 @@ std::uint64_t ProducerState::max_snapshot_bytes() const {
 }
 
 Result<> ProducerState::decode_snapshot(ByteView file, Offset end) {
-    if (file.size() < entries_position) return fail(Errc::corrupt, "a producer snapshot that ends in its header");
+    if (file.size() < entries_position)
+        return fail(Errc::corrupt, "the producer snapshot is damaged: it ends in its header");
     protocol::Reader reader(file);
     if (const auto found = reader.integer<std::int16_t>(); found != version)
         return fail(Errc::corrupt,
@@ -117,7 +118,7 @@ Result<> ProducerState::decode_snapshot(ByteView file, Offset end) {
     if (const auto finished = reader.finish("producer snapshot"); !finished)
         return fail(Errc::corrupt, finished.error().message);
     if (snapshot.crc != crc32c(file.subspan(entries_position)))
-        return fail(Errc::corrupt, "the CRC of a producer snapshot is wrong");
+        return fail(Errc::corrupt, "the CRC of a producer snapshot is wrong, so it is damaged");
     clear(end);
     for (const ProducerSnapshot::ProducerEntry& stored : snapshot.producer_entries) {
         const ProducerId id = stored.producer_id;

@@ -28,7 +28,9 @@ Result<std::vector<SliceBatch>> list_batches(const LogSlice& slice, Offset from,
     }
     if (!batches.empty()) return batches;
     MOLDAU_CHECK(scanner.status());
-    return fail(Errc::corrupt, fmt::format("the batch at position {} ends before offset {}", slice.position, from));
+    return fail(Errc::corrupt,
+                fmt::format("the log or its index is damaged: the batch at position {} ends before offset {}",
+                            slice.position, from));
 }
 
 }  // namespace moldau::storage

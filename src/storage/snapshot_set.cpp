@@ -27,7 +27,10 @@ Result<bool> SnapshotSet::load_newest(ProducerState& producers, Offset first_bas
         if (content) {
             const auto decoded = producers.decode_snapshot(*content, newest);
             if (decoded) return true;
-            log::warn("{}: {}; an older one or the log itself serves", path, decoded.error().message);
+            log::warn(
+                "{}: {}; the file is deleted, and the producers' state is rebuilt from an older snapshot or from the "
+                "log",
+                path, decoded.error().message);
             MOLDAU_CHECK(disk_.remove(path));
             directory_dirty = true;
         }
@@ -89,7 +92,8 @@ void SnapshotSet::on_synced(Offset end) {
 void SnapshotSet::remove(Offset end) {
     offsets_.erase(end);
     if (const Result<> removed = runtime::remove_without_waiting(disk_, path_of(end)); !removed)
-        log::warn("{}: a producer snapshot that is not needed stays: {}", directory_, removed.error().message);
+        log::warn("{}: a producer snapshot that is not needed stays, because it cannot be deleted: {}", directory_,
+                  removed.error().message);
 }
 
 void SnapshotSet::remove_superseded(Offset newest, const std::function<bool(Offset)>& is_segment_base) {

@@ -36,7 +36,10 @@ Result<> SpareFile::lend_half() {
     const std::uint64_t half = size_on(space) / 2;
     if (space.free_bytes >= half || size <= half) return {};
     is_whole_ = false;
-    log::warn("the disk of {} is full: half of {} is released to make room for metadata", directory_, name);
+    log::warn(
+        "the disk of {} is full: half of the spare file {}, which holds no data, is released to make room for "
+        "metadata",
+        directory_, name);
     Result<> cut = (*file)->truncate(half);
     if (cut) cut = (*file)->sync();  // a journal may give blocks to others only once it is written
     return !cut && is_shortage(cut.error()) ? Result<>() : cut;
@@ -51,7 +54,9 @@ Result<> SpareFile::keep() {
     auto file = disk_.open(path_, runtime::OpenMode::create);
     if (!file) {
         is_whole_ = !is_shortage(file.error());
-        if (is_whole_) log::warn("no spare file is kept: {}", file.error().message);
+        if (is_whole_)
+            log::warn("no spare file is kept, so no space is reserved for when the disk is full: {}",
+                      file.error().message);
         return {};
     }
     Result<> made = fill(**file, size);

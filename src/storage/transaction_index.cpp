@@ -99,7 +99,7 @@ Result<Offset> TransactionIndex::rewind(Offset end) {
     unwritten_.resize(keep > written_count() ? (keep - written_count()) * entry_bytes : 0);
     count_ = keep;
     if (walked) return end;
-    log::warn("{}; it is made anew from offset {} on", walked.error().message, known_end);
+    log::warn("{}; the index is recreated from offset {} on", walked.error().message, known_end);
     return known_end;
 }
 
@@ -167,8 +167,8 @@ Result<> TransactionIndex::read(std::size_t slot, std::size_t count, std::uint8_
     const std::size_t size = on_disk * entry_bytes;
     MOLDAU_TRY(got, file->read_at({into, size}, slot * entry_bytes));
     if (got == size) return {};
-    return fail(Errc::corrupt, fmt::format("{} ends at {} bytes, it had {}", path_, slot * entry_bytes + got,
-                                           written_count() * entry_bytes));
+    return fail(Errc::corrupt, fmt::format("{} ends at {} bytes, but it had {}, so it is damaged", path_,
+                                           slot * entry_bytes + got, written_count() * entry_bytes));
 }
 
 template <class Visit>
@@ -182,7 +182,8 @@ Result<> TransactionIndex::walk(std::size_t slot, Offset segment_end, Visit visi
             const std::uint8_t* at = piece.data() + i * entry_bytes;
             const CompletedTransaction entry = parse(at);
             if (!is_plausible(at, entry, before, segment_end))
-                return fail(Errc::corrupt, fmt::format("{} at position {}: no aborted transaction of this segment",
+                return fail(Errc::corrupt, fmt::format("{} at position {}: the index is damaged; the entry is not a "
+                                                       "valid aborted transaction of this segment",
                                                        path_, slot * entry_bytes));
             if (!visit(entry)) return {};
             before = entry.last_offset;

@@ -18,7 +18,7 @@ constexpr std::int64_t backup_version = 2;
 using PackIndexes = std::map<PackName, std::size_t>;
 
 std::unexpected<Error> invalid_member(std::string_view name) {
-    return fail(Errc::corrupt, fmt::format("the backup has no valid '{}'", name));
+    return fail(Errc::corrupt, fmt::format("the backup is damaged: it has no valid '{}'", name));
 }
 
 void write_offsets(Json& json, const Backup::Offsets& offsets) {

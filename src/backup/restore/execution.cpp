@@ -109,7 +109,8 @@ Task<Outcome<>> execute_restore(const RestoreContext& context, const RestoreOpti
     MOLDAU_ASSERT(plan.losses.empty());
     Outcome<> done = co_await run_steps(context, options, plan, progress);
     if (!done && done.error().code == client::FailureKind::timed_out)
-        done.error().message = fmt::format("not done in time: {}. The command can be repeated", done.error().message);
+        done.error().message =
+            fmt::format("the restore did not finish in time: {}. The command can be repeated", done.error().message);
     co_return done;
 }
 

@@ -82,7 +82,8 @@ Task<Outcome<>> record_copies(Session& session, const std::vector<SegmentCopy>& 
 Result<Manifest> write_indexes_with_history(const Store& store, const SegmentCopy& copy) {
     const std::string key = store.key_of(copy.source->segment, ObjectKind::indexes);
     MOLDAU_TRY(indexes, store.objects->get(key, {0, copy.source->indexes_bytes}));
-    if (indexes.size() != copy.source->indexes_bytes) return fail(Errc::corrupt, fmt::format("'{}' is too short", key));
+    if (indexes.size() != copy.source->indexes_bytes)
+        return fail(Errc::corrupt, fmt::format("the object '{}' is too short, so it is damaged", key));
     storage::LeaderEpochCache history = copy.partition->history.epochs;
     static_cast<void>(history.truncate_from_end(copy.target.end));
     static_cast<void>(history.truncate_from_start(copy.partition->offsets.start));

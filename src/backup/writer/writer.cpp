@@ -170,8 +170,10 @@ Outcome<> Writer::judge_other_writers(const RoundOptions& options, RoundReport& 
         if (has_ended && late_writers_.insert(writer.incarnation).second) continue;
         if (std::pair(moved_at_, started_at_) > std::pair(writer.moved_at, writer.started_at))
             return found_original(writer, report);
-        log::warn("a clone of this cluster at {} has written a backup; it stops once it sees the next one",
-                  writer.address);
+        log::warn(
+            "a clone of this cluster at {} has written a backup; the clone stops writing once it sees this cluster's "
+            "next backup",
+            writer.address);
         other_history_ = Timestamp(0);
         lists_segments_ = true;
     }

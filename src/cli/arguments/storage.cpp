@@ -35,7 +35,7 @@ void define_tails(CLI::App& storage, Plan& plan) {
     CLI::App* copy = add(Action::export_to, "export",
                          "Copy saved tails to segment files, which 'moldau log dump' reads", " --to rescued");
     copy->add_option("ID", asked->ids, "The ids of the tails (default: all)");
-    copy->add_option("--to", asked->target, "The directory for the copies")
+    copy->add_option("--to", asked->target, "The directory that gets the saved tails, each as a segment file")
         ->required()
         ->check(not_empty())
         ->type_name("DIR");

@@ -24,7 +24,11 @@ struct Index {
 Result<Index> read_index(runtime::Disk& disk, const std::string& path, std::string_view suffix) {
     const std::string name = path.substr(path.rfind('/') + 1);
     const auto base = storage::offset_in_name(name, suffix);
-    if (!base) return fail(Errc::invalid, fmt::format("{}: the name is not 20 digits and {}", path, suffix));
+    if (!base)
+        return fail(Errc::invalid,
+                    fmt::format("cannot dump {}: the name is not 20 digits and {}. The digits are the segment's first "
+                                "offset, which is needed to read the index; give the file its original name",
+                                path, suffix));
     MOLDAU_TRY(content, runtime::read_whole(disk, path));
     return Index{
         std::move(content), *base,
@@ -204,7 +208,7 @@ Result<> dump_producer_snapshot(runtime::Disk& disk, const std::string& path, Du
     if (const Result<> whole = reader.finish("the snapshot"); !whole)
         return fail(Errc::corrupt, fmt::format("{}: {}", path, whole.error().message));
     if (snapshot.crc != crc32c(ByteView(content).subspan(checked_from)))
-        return fail(Errc::corrupt, fmt::format("{}: its CRC is wrong", path));
+        return fail(Errc::corrupt, fmt::format("{}: its CRC is wrong, so the snapshot is damaged", path));
     writer.begin_rows("producers");
     for (const auto& entry : snapshot.producer_entries) {
         const std::int64_t transaction = entry.current_txn_first_offset.value();

@@ -101,7 +101,7 @@ std::size_t expand(std::string& json, std::size_t from, std::string_view field, 
 Result<std::string> describe_group(ByteView bytes, std::int16_t version) {
     using protocol::GroupMetadataValue;
     if (version < GroupMetadataValue::min_version || version > GroupMetadataValue::max_version)
-        return fail(Errc::unsupported, fmt::format("version {} of GroupMetadataValue", version));
+        return fail(Errc::unsupported, fmt::format("version {} of GroupMetadataValue is not known", version));
     protocol::Reader reader(bytes);
     const auto group = GroupMetadataValue::decode(reader, version);
     if (const Result<> whole = reader.finish("GroupMetadataValue"); !whole) return std::unexpected(whole.error());

@@ -124,7 +124,12 @@ class NodeRepair {
         if (!asked_.executes) return {};
         MOLDAU_CHECK(storage::repair_log(options, damage));
         MOLDAU_TRY(left, storage::find_log_damage(options));
-        return left.is_empty() ? Result<>() : fail(Errc::corrupt, "it has further damage now; repeat the command");
+        if (!left.is_empty())
+            failures_.push_back(
+                fmt::format("{} is partly repaired: a check after the repair found more damage. Run the command "
+                            "without --execute to see the further loss, then with it",
+                            label));
+        return {};
     }
 
     void add_losses(const std::string& label, const storage::LogDamage& damage) {

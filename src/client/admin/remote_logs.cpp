@@ -117,7 +117,8 @@ std::vector<Problem> find_remote_problems(const RemoteOverview& overview) {
     if (!overview.backup_omission.empty())
         problems.push_back(
             {.kind = "remote-backup-omission",
-             .message = fmt::format("The backup has reached its limit: {}.", visible(overview.backup_omission)),
+             .message = fmt::format("The backup is incomplete, because it has reached its size limit: {}.",
+                                    visible(overview.backup_omission)),
              .remedy = "Everything else is backed up. Delete these groups or schemas if nobody needs them."});
     if (overview.backup_failing_ms >= max_healthy_failing_ms)
         problems.push_back(

@@ -263,7 +263,8 @@ std::vector<Problem> find_table_notices(const std::vector<TableStatus>& tables) 
         if (report.state == table_state::unknown)
             notices.push_back(
                 {.kind = "unknown",
-                 .message = fmt::format("Could not check the table of topic '{}': {}.", table.topic, report.reason),
+                 .message = fmt::format("Could not check the table of topic '{}', so its status is unknown: {}.",
+                                        table.topic, report.reason),
                  .remedy = "Run the command again, with Describe on the topic."});
         if (report.state == table_state::starting)
             notices.push_back(

@@ -46,7 +46,7 @@ client::Outcome<> check_can_match(const Acl& acl) {
     if (client::names_impossible_topic(acl))
         return client::failed(
             client::FailureKind::invalid,
-            fmt::format("no topic is called '{}'; name one topic, and use * only at the end", acl.name));
+            fmt::format("'{}' is not a valid topic name; name one topic, and use * only at the end", acl.name));
     return {};
 }
 

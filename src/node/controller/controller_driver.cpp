@@ -207,7 +207,8 @@ void ControllerDriver::add_events(Offset end, std::vector<LogEvent> events) {
 Task<bool> ControllerDriver::decide_alone(Proposal proposal) {
     if (!controller_ || raft_.lacks_room()) co_return false;
     const Result<Offset> end = co_await take_turn(proposal, runtime::never);
-    if (!end && end.error().code != Errc::closed) log::warn("the controller: {}", end.error().message);
+    if (!end && end.error().code != Errc::closed)
+        log::warn("the controller cannot record a metadata change: {}", end.error().message);
     co_return end.has_value();
 }
 
@@ -342,7 +343,8 @@ void ControllerDriver::replay(std::span<const controller::VersionedRecord> recor
 void ControllerDriver::propose_at_once(const Records& records) {
     if (records.empty()) return;
     const Result<Offset> first = append(records, true);
-    first ? replay(records, *first) : log::warn("the controller: {}", first.error().message);
+    first ? replay(records, *first)
+          : log::warn("the controller cannot record a metadata change: {}", first.error().message);
 }
 
 Task<Result<>> ControllerDriver::wait_until_committed(Offset end, runtime::TimePoint deadline) {

@@ -125,7 +125,8 @@ Result<metadata::Image> read_bootstrap(runtime::Disk& disk, const std::string& d
         return builder.stable_image();
     }
     if (from_checkpoint->metadata_version() == 0)
-        return fail(Errc::corrupt, fmt::format("{} names no metadata.version", checkpoint));
+        return fail(Errc::corrupt,
+                    fmt::format("{} names no metadata.version, so the file is damaged or incomplete", checkpoint));
     return *std::move(from_checkpoint);
 }
 

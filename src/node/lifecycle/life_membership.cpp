@@ -323,7 +323,7 @@ Task<void> Node::Life::keep_alive(runtime::Gate::Hold hold) {
         if (alive && was_unfenced) lifecycle_->on_heartbeat_response(sent, shard_.now(), alive->is_fenced);
         changed_.notify_all();
         if (!alive && alive.error().code != Errc::timed_out && !is_shortage(alive.error()))
-            log::warn("heartbeat: {}", alive.error().message);
+            log::warn("this broker's heartbeat to the controller failed: {}", alive.error().message);
     }
     (void)hold;
 }

@@ -111,7 +111,9 @@ Task<Result<>> Node::Life::give_up_stale_replicas() {
         const Result<> assigned = co_await assign_replicas(stale.replicated, metadata::replaced_directory);
         if (assigned) break;
         if (assigned.error().code == Errc::unsupported) {
-            log::warn("the cluster cannot record lost replicas below metadata.version 17 (3.7-IV2)");
+            log::warn(
+                "the cluster cannot record lost replicas below metadata.version 17 (3.7-IV2); raise it with 'moldau "
+                "cluster features upgrade'");
             break;
         }
         co_await changed_.wait(runtime::after(shard_.now(), assignment_backoff));

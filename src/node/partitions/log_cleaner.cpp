@@ -155,8 +155,9 @@ Task<bool> LogCleaner::clean(Candidate candidate, CleanerSettings settings, Clea
     for (const CleanerTurn& other : line_) promised_bytes += other.cleaner == this ? other.room_bytes : 0;
     if (!directory_.has_room(false, promised_bytes + candidate.what.room_bytes)) {
         if (promised_bytes == 0 && !std::exchange(told_of_room_, true))
-            log::warn("{}: compaction waits for room: {} bytes for the next segment", directory_.path(),
-                      candidate.what.room_bytes);
+            log::warn(
+                "{}: compaction waits for room: {} bytes for the next segment are needed; free space on this disk",
+                directory_.path(), candidate.what.room_bytes);
         co_return false;
     }
     told_of_room_ = false;

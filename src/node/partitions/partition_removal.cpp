@@ -148,7 +148,7 @@ Task<void> PartitionManager::close_leaving(Leaving& leaving) {
     const std::string path = runtime::join_path(directory_.path(), storage::partition_directory_name(leaving.name));
     const auto id = co_await runtime::run_blocking(
         world_.disk, shard_, [&disk = world_.disk, path] { return storage::read_partition_metadata(disk, path); });
-    if (!id) log::error("deleting {}: {}", path, id.error().message);
+    if (!id) log::error("cannot delete {}: {}", path, id.error().message);
     leaving.has_directory = id && (!*id || **id == leaving.topic_id);
 }
 
@@ -174,7 +174,7 @@ Task<void> PartitionManager::tidy_up(const metadata::Image& image) {
     const auto there = co_await runtime::run_blocking(world_.disk, shard_,
                                                       [&directory = directory_] { return directory.partitions(); });
     if (!there) {
-        log::error("{}", there.error().message);
+        log::error("cannot list the partition directories to clean them up: {}", there.error().message);
         co_return;
     }
     aside_ = co_await runtime::run_blocking(world_.disk, shard_,
@@ -260,7 +260,7 @@ Task<void> PartitionManager::remove_directories(std::vector<std::string> paths, 
         const Result<> removed =
             co_await runtime::run_blocking(disk, shard_, [&disk, path] { return runtime::remove_all(disk, path); });
         if (!removed && removed.error().code != Errc::not_found)
-            log::error("removing {}: {}", path, removed.error().message);
+            log::error("cannot remove {}: {}", path, removed.error().message);
     }
     (void)hold;
 }

@@ -88,7 +88,7 @@ runtime::Duration PartitionManager::cleaner_interval() const {
 Task<runtime::Duration> PartitionManager::retain(Retained which, runtime::Duration interval) {
     const Result<> applied = co_await retention_.apply(partitions_in(table_), which);
     if (applied) co_return interval;
-    log::warn("retention waits: {}", applied.error().message);
+    log::warn("retention waits: {}; the broker tries again later", applied.error().message);
     // What a log's checkpoint must come before may go soon.
     co_return is_shortage(applied.error()) ? std::min(interval, 2 * times_.checkpoint_interval) : interval;
 }

@@ -23,14 +23,15 @@ Result<> for_each_batch(storage::Log& log, Offset from, Offset end,
     Bytes piece;
     while (from < end) {
         MOLDAU_TRY(slice, log.read({.from = from, .max_bytes = piece_bytes, .up_to = end, .at_least_one = true}));
-        if (slice.file == nullptr || slice.size_bytes == 0) return corrupt("nothing to read");
+        if (slice.file == nullptr || slice.size_bytes == 0)
+            return corrupt("the metadata log is damaged: there is nothing to read");
         path = slice_path(log, slice);
         piece.resize(slice.size_bytes);
         MOLDAU_TRY(read, slice.file->read_at(piece, slice.position));
         const Offset before = from;
         protocol::BatchIterator batches(ByteView(piece).first(read));
         for (protocol::BatchView batch; batches.next(batch);) {
-            if (!batch.crc_ok()) return corrupt("a batch with a wrong CRC");
+            if (!batch.crc_ok()) return corrupt("a batch with a wrong CRC shows that the metadata log is damaged");
             if (batch.base_offset() < from) continue;
             MOLDAU_CHECK(take(batch));
             from = batch.next_offset();

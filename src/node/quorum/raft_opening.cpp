@@ -103,8 +103,11 @@ Result<std::unique_ptr<RaftDriver>> RaftDriver::open(const RaftDriverOptions& op
     auto walked =
         for_each_batch(*log, base.end_offset, log->log_end(), [&](const protocol::BatchView& batch) -> Result<> {
             if (batch.base_offset() != std::exchange(next, batch.next_offset()))
-                return fail(Errc::corrupt, fmt::format("{}: a batch of offset {} does not follow", options.directory,
-                                                       batch.base_offset()));
+                return fail(
+                    Errc::corrupt,
+                    fmt::format(
+                        "{}: the metadata log is damaged: a batch of offset {} does not follow the previous batch",
+                        options.directory, batch.base_offset()));
             recovered.epochs.add(batch.partition_leader_epoch(), batch.base_offset());
             if (batch.is_control()) MOLDAU_CHECK(recovered.control.add(batch));
             if (batch.next_offset() <= options.high_watermark)

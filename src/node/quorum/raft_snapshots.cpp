@@ -53,7 +53,8 @@ runtime::Task<void> RaftDriver::make_snapshot(raft::SnapshotId id, std::function
     snapshotting_ = false;
     if (!oldest && oldest.error().code == Errc::io) co_return fail_with(oldest.error());
     if (!oldest) {  // the log still holds everything: the next one may fare better
-        log::error("no snapshot of the metadata log at {}: {}", id.end_offset, oldest.error().message);
+        log::error("no snapshot of the metadata log at {} was written: {}. The log still has all records",
+                   id.end_offset, oldest.error().message);
         co_return;
     }
     last_snapshot_ = std::max(last_snapshot_, id);

@@ -48,7 +48,7 @@ Result<NewestSnapshot> load_newest_snapshot(runtime::Disk& disk, const std::stri
             newest.whole = {.id = id, .header = std::move(*header), .content = std::move(content)};
             break;
         }
-        log::error("{} is skipped: {}", path, header.error().message);
+        log::error("{} is skipped, because this metadata snapshot is damaged: {}", path, header.error().message);
         newest.damaged.push_back(path);
     }
     return newest;

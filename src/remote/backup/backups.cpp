@@ -135,7 +135,8 @@ void Backups::take_report(backup::RoundReport report) {
         log::warn("the backup to remote storage waits: {}", report.problem);
     }
     if (report.left_out_count > 0 && report_.left_out_count == 0)
-        log::warn("the backup has reached its limit of {} MiB: {}", backup::max_backup_bytes >> 20, report.omission);
+        log::warn("the backup has reached its limit of {} MiB, so it is incomplete: {}", backup::max_backup_bytes >> 20,
+                  report.omission);
     report_ = std::move(report);
 }
 

@@ -92,8 +92,10 @@ Task<void> Feed::find_bounds(metadata::TopicPtr topic, NodeId leader, std::vecto
         part.position = starts.at(index);
         part.loaded_at = ends.at(index);
         if (part.position > Offset(0))
-            log::warn("{}-{} begins at offset {}, so some remote segments may be unknown", topic->name, index,
-                      part.position);
+            log::warn(
+                "{}-{} begins at offset {}, so some remote segments may be unknown; 'moldau cluster health' then "
+                "reports a gap",
+                topic->name, index, part.position);
     }
     ports_.on_loading();
 }
@@ -120,7 +122,10 @@ Task<bool> Feed::poll(metadata::TopicPtr topic, NodeId leader, MetadataTopic::Of
 bool Feed::take(const MetadataTopic::Fetched& fetched) {
     Part& part = parts_.at(static_cast<std::size_t>(fetched.index.value()));
     if (fetched.error == ErrorCode::offset_out_of_range) {
-        log::warn("{}-{} has lost offset {}, and is read again", remote_metadata_topic, fetched.index, part.position);
+        log::warn(
+            "{}-{} has lost offset {}, so this broker reloads its list of remote segments from the start of that "
+            "partition. 'moldau cluster health' reports a gap if segments are now unknown",
+            remote_metadata_topic, fetched.index, part.position);
         part = Part();
         ports_.on_loading();
     }

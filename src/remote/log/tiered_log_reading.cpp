@@ -51,8 +51,10 @@ Result<std::optional<TieredLog::Place>> TieredLog::locate(Offset& from, std::siz
         const std::uint64_t position = index->piece_for(from).position;
         const bool is_other_piece = position < piece.position || position >= piece.position + piece.bytes.size();
         if (is_other_piece && ++corrections > max_index_corrections)
-            return fail(Errc::corrupt,
-                        fmt::format("the offsets in {} contradict each other", link.segment->name.stem()));
+            return fail(
+                Errc::corrupt,
+                fmt::format("the offsets in {} contradict each other, so this remote segment or its index is damaged",
+                            link.segment->name.stem()));
         if (is_other_piece || batch == piece.batches.end() || batch->first >= link.end) {
             tools_.downloads.on_read(*link.segment, piece.position, true);
             if (!is_other_piece) from = link.end;

@@ -85,7 +85,8 @@ Result<Bucket::Indexes> Bucket::read_local_indexes(const RemoteSegment& segment,
     MOLDAU_TRY(times, read(storage::suffix::time_index));
     MOLDAU_TRY(aborted, local.transaction_index_bytes > 0 ? read(storage::suffix::txn_index) : Bytes());
     if (aborted.size() < local.transaction_index_bytes)
-        return fail(Errc::corrupt, fmt::format("{}{} is too short", local.stem, storage::suffix::txn_index));
+        return fail(Errc::corrupt,
+                    fmt::format("{}{} is too short, so it is damaged", local.stem, storage::suffix::txn_index));
     aborted.resize(local.transaction_index_bytes);
     const std::string epochs = local.state.epochs.encode();
     const std::array<ByteView, tiering::index_kinds> parts{offsets, times, local.state.producer_snapshot,

@@ -19,7 +19,7 @@ Result<bool> BatchContent::load(const protocol::BatchView& batch) {
 
 Result<bool> BatchContent::decompress(const protocol::BatchView& batch) {
     const auto codec = batch.codec();
-    if (!codec) return fail(Errc::corrupt, "a batch of an unknown codec");
+    if (!codec) return fail(Errc::corrupt, "the log is damaged: it has a batch of an unknown codec");
     section_ = batch.records();
     if (*codec == protocol::Codec::none) return section_.size() <= max_bytes_;
     if (pieces_.capacity() > kept_bytes) Bytes().swap(pieces_);

@@ -134,7 +134,8 @@ Result<std::optional<JournalContent>> parse_journal(JournalBytes& file) {
     while (const auto group = parse_group(file, content.end_position, first.generation)) {
         if (group->sequence != content.next_sequence) break;
         if (!has_whole_entries(*group))
-            return fail(Errc::corrupt, fmt::format("the group at position {} is malformed", content.end_position));
+            return fail(Errc::corrupt, fmt::format("the group at position {} is malformed, so the journal is damaged",
+                                                   content.end_position));
         content.end_position = group->end_position;
         ++content.next_sequence;
     }
