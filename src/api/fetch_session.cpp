@@ -258,11 +258,13 @@ bool FetchSessions::make_room() {
     const runtime::TimePoint now = shard_.now();
     if (now < next_eviction_) return false;
     auto oldest = sessions_.end();
-    for (auto it = sessions_.begin(); it != sessions_.end(); ++it)
+    next_eviction_ = now + eviction_age;
+    for (auto it = sessions_.begin(); it != sessions_.end(); ++it) {
+        next_eviction_ = std::min(next_eviction_, it->second->last_used + eviction_age);
         if (!it->second->in_use && (oldest == sessions_.end() || it->second->last_used < oldest->second->last_used))
             oldest = it;
-    next_eviction_ = (oldest == sessions_.end() ? now : oldest->second->last_used) + eviction_age;
-    if (now < next_eviction_) return false;
+    }
+    if (oldest == sessions_.end() || now - oldest->second->last_used < eviction_age) return false;
     sessions_.erase(oldest);
     return true;
 }

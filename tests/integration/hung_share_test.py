@@ -46,7 +46,7 @@ class HungShareTest(unittest.TestCase):
             )
             self.assertEqual(node.server.stop(), 0)
             log = "\n".join(node.server.lines())
-            self.assertRegex(log, r"(?s)without the tables.*without remote storage.* stopped")
+            self.assertRegex(log, r"(?s)without waiting for the tables.*without waiting for remote storage.* stopped")
             reader.kill()
 
             node.start()

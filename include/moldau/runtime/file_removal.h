@@ -18,7 +18,8 @@ inline Result<> remove_if_exists(Disk& disk, const std::string& path) {
 inline Result<> remove_without_waiting(Disk& disk, const std::string& path) {
     auto file = disk.open(path, OpenMode::read);
     Result<> removed = remove_if_exists(disk, path);
-    if (file) discard(disk, *std::move(file));
+    // Among the syncs: checkpoints remove files, and so cannot pile up descriptors while that queue is stuck.
+    if (file) post_sync(disk, [last_use = *std::move(file)] { static_cast<void>(last_use); });
     return removed;
 }
 

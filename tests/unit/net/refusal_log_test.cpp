@@ -15,7 +15,7 @@ TEST(RefusalLogTest, ListsAFewInAWindowAndThenCounts) {
 
     const auto later = refusals.admit(begin + RefusalLog::window, "why");
     ASSERT_TRUE(later);
-    EXPECT_NE(later->find("25 refused"), std::string::npos) << *later;
+    EXPECT_NE(later->find("25 earlier refused"), std::string::npos) << *later;
     EXPECT_EQ(refusals.admit(begin + RefusalLog::window, "why"), "why") << "they are counted once";
 }
 

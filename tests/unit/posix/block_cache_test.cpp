@@ -26,7 +26,7 @@ TEST(BlockCache, KeepsABoundedAmountOfEachSize) {
     constexpr std::size_t size = BlockCache::rounded(500);
     BlockCache cache;
     std::size_t kept = 0;
-    for (int i = 0; i < 100; ++i) {
+    for (int i = 0; i < 1000; ++i) {
         void* const block = std::malloc(size);
         if (cache.keep(block, size)) {
             kept += size;

@@ -109,6 +109,8 @@ TEST_F(PartitionTransactionsTest, WhoWaitsForCommittedRecordsIsWokenWhenTheStabl
 TEST_F(PartitionTransactionsTest, NothingIsServedAsCommittedWhereTheIndexIsDamaged) {
     lead();
     settle();
+    shard.advance(std::chrono::minutes(2));  // the checkpoint writes the index
+    settle();
     disk.content(path(0, storage::suffix::txn_index))[0] = 0x55;
     const ReadOutcome committed = read(read_committed);
     EXPECT_EQ(committed.error, ErrorCode::corrupt_message);

@@ -26,6 +26,12 @@ class LogTransactionsTest : public LogTest {
         return log->last_stable_offset(log->log_end());
     }
     std::string index(std::int64_t base) { return path(base, suffix::txn_index); }
+    /// As a checkpoint that the end of the process interrupts: the indexes are written, and the recovery point stays.
+    void write_indexes() {
+        FlushOutcome interrupted;
+        interrupted.complete = false;
+        log->finish_flush(log->begin_flush(FlushKind::checkpoint).value(), interrupted);
+    }
     void roll() { ASSERT_TRUE(log->roll(wall_now)); }
 };
 
@@ -78,6 +84,7 @@ TEST_F(LogTransactionsTest, MarkersInLaterSegmentsAreFound) {
     EXPECT_EQ(aborted_from(0), (Aborted{{one, Offset(0)}}));
     EXPECT_EQ(aborted_from(1), (Aborted{{two, Offset(1)}, {one, Offset(0)}}));
     EXPECT_EQ(aborted_from(3), (Aborted{{one, Offset(0)}}));
+    flush(FlushKind::checkpoint);
     EXPECT_FALSE(disk.has(index(0)));
     EXPECT_TRUE(disk.has(index(1)));
 }
@@ -158,6 +165,7 @@ TEST_F(LogTransactionsTest, WhatRecoveryCutsIsNotInTheIndex) {
     write_in_transaction(one);
     const std::size_t kept = disk.content(path(0, suffix::log)).size();
     abort(one);
+    write_indexes();
     disk.content(path(0, suffix::log)).resize(kept);
     crash_and_reopen();
     ASSERT_EQ(log->log_end(), Offset(1));
@@ -173,6 +181,7 @@ TEST_F(LogTransactionsTest, ADamagedIndexIsAnErrorAndACrashMakesItAnew) {
         write_in_transaction(one);
         abort(one);
     }
+    write_indexes();
     const Aborted all = *aborted_from(0);
     for (std::size_t slot = 0; slot < 3; ++slot) {
         for (const std::size_t field : {0U, 10U, 18U, 26U}) {
@@ -208,6 +217,7 @@ TEST_F(LogTransactionsTest, AnIndexOfAFormerSegmentIsNotTakenOver) {
     open();
     write_in_transaction(one);
     abort(one);
+    write_indexes();
     const Bytes former = disk.content(index(0));
     ASSERT_TRUE(disk.open(index(2), runtime::OpenMode::create));
     disk.content(index(2)) = former;
@@ -231,10 +241,12 @@ TEST_F(LogTransactionsTest, AnAbortIsKnownThoughAFullDiskHasNoRoomForTheIndex) {
     abort(two);
     const Aborted both{{one, Offset(0)}, {two, Offset(1)}};
     EXPECT_EQ(aborted_from(0), both);
-    EXPECT_FALSE(log->begin_flush()) << "no start finds the entry";
+    flush(FlushKind::checkpoint);
+    EXPECT_EQ(log->durable_end(), log->log_end());
+    EXPECT_EQ(log->recovery_point(), Offset(0)) << "no start would find the entries";
     EXPECT_FALSE(log->failure());
     disk.capacity_bytes = UINT64_MAX;
-    flush();
+    flush(FlushKind::checkpoint);
     EXPECT_EQ(disk.content(index(0)).size(), 2 * entry_bytes);
     EXPECT_EQ(aborted_from(0), both);
 }

@@ -34,6 +34,8 @@ class OpenFilesTest : public LogTest {
         ASSERT_TRUE(job);
         const auto outcome = job->run(disk);
         each.finish_flush(std::move(*job), outcome);
+        while (disk.run_blocking_work()) {  // closes the removed snapshots
+        }
     }
     void open_bounded() {
         open();
