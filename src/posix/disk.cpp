@@ -62,6 +62,7 @@ class PosixDirectoryLock final : public runtime::DirectoryLock {
 PosixDisk::PosixDisk(DiskOptions options)
     : syncs_(std::make_unique<IoPool>("sync", options.sync_threads)),
       journals_(std::make_unique<IoPool>("journal", options.journal_threads)),
+      write_backs_(std::make_unique<IoPool>("writeback", 1, IoPool::OnDemand{})),
       pool_(std::make_unique<IoPool>("io", options.io_threads)) {
     std::signal(SIGXFSZ, SIG_IGN);
 }
@@ -72,7 +73,9 @@ Result<std::unique_ptr<runtime::File>> PosixDisk::open(const std::string& path, 
     const DiskCall call(activity.get());
     const int descriptor = open_file(path, flags_of(mode));
     if (descriptor < 0) return system_failure(errno, "open", path);
-    return std::make_unique<PosixFile>(descriptor, path, *syncs_, activity);
+    const Watched* watched = find_watched(path);
+    return std::make_unique<PosixFile>(descriptor, path, PosixFile::Pools{*syncs_, *write_backs_}, activity,
+                                       watched == nullptr ? nullptr : watched->priority);
 }
 
 Result<std::vector<DirectoryEntry>> PosixDisk::list(const std::string& directory) {
@@ -197,16 +200,23 @@ Result<std::unique_ptr<runtime::DirectoryLock>> PosixDisk::lock(const std::strin
 }
 
 void PosixDisk::watch(const std::string& directory, const std::shared_ptr<runtime::DiskActivity>& activity) {
-    watched_.emplace_back(directory, activity);
-    std::ranges::sort(watched_, std::greater<>(), [](const auto& each) { return each.first.size(); });
+    watched_.push_back({directory, activity, std::make_shared<JournalPriority>()});
+    std::ranges::sort(watched_, std::greater<>(), [](const Watched& each) { return each.directory.size(); });
+}
+
+const PosixDisk::Watched* PosixDisk::find_watched(const std::string& path) const {
+    for (const Watched& each : watched_) {
+        const std::string& directory = each.directory;
+        if (path.starts_with(directory) &&
+            (path.size() == directory.size() || directory.ends_with('/') || path[directory.size()] == '/'))
+            return &each;
+    }
+    return nullptr;
 }
 
 std::shared_ptr<runtime::DiskActivity> PosixDisk::activity_of(const std::string& path) const {
-    for (const auto& [directory, activity] : watched_)
-        if (path.starts_with(directory) &&
-            (path.size() == directory.size() || directory.ends_with('/') || path[directory.size()] == '/'))
-            return activity;
-    return nullptr;
+    const Watched* watched = find_watched(path);
+    return watched == nullptr ? nullptr : watched->activity;
 }
 
 void PosixDisk::post_blocking(runtime::Work& work) {

@@ -67,6 +67,7 @@ void IoPool::start_another() {
 
 void IoPool::serve() {
     pthread_setname_np(pthread_self(), name_);
+    is_pool_thread_ = true;
     std::unique_lock lock(mutex_);
     while (true) {
         ++idle_;

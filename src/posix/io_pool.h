@@ -31,7 +31,12 @@ class IoPool {
     /// queued.
     void post(runtime::Work& work);
 
+    /// Returns whether the calling thread belongs to any pool, and so may wait.
+    static bool is_pool_thread() { return is_pool_thread_; }
+
  private:
+    static inline thread_local bool is_pool_thread_ = false;
+
     static std::thread start_std_thread(std::function<void()> body) { return std::thread(std::move(body)); }
     void serve();
     void start_another();

@@ -11,6 +11,7 @@
 
 #include <moldau/base/byte_parts.h>
 #include <moldau/base/log.h>
+#include <moldau/posix/descriptor.h>
 
 #include "system_error.h"
 
@@ -34,21 +35,50 @@ std::size_t fill_vectors(std::span<const ByteView> parts, std::size_t skip, std:
 
 }  // namespace
 
+/// The range that waits for the pool's thread. That thread keeps the descriptor open only while it uses it.
+struct PosixFile::WriteBack {
+    explicit WriteBack(int owned) : descriptor(owned) {}
+
+    void run() {
+        is_queued = false;
+        const std::uint64_t to = end;
+        const std::uint64_t from = std::min(begin.exchange(to), to);
+        // Only a hint: where it fails, the sync that follows does the work, and reports.
+        if (from < to)
+            ::sync_file_range(descriptor.get(), static_cast<off64_t>(from), static_cast<off64_t>(to - from),
+                              SYNC_FILE_RANGE_WRITE);
+    }
+
+    const Descriptor descriptor;
+    std::atomic<std::uint64_t> begin = UINT64_MAX;
+    std::atomic<std::uint64_t> end = 0;
+    std::atomic<bool> is_queued = false;
+};
+
 PosixFile::~PosixFile() {
     const auto call = begin_call();
-    ::close(descriptor_);
+    if (!std::exchange(write_back_, nullptr)) ::close(descriptor_);
 }
 
 Result<> PosixFile::write_at(std::span<const ByteView> parts, std::uint64_t position) {
     const auto call = begin_call();
     if (!is_direct_) return write_parts(parts, position);
+    const auto begin = JournalPriority::Clock::now();
     const std::size_t total_bytes = size_of_parts(parts);
     for (std::size_t done = 0; done < total_bytes;) {
         const ByteView piece[] = {direct_buffer_.fill(parts, done, total_bytes)};
         MOLDAU_CHECK(write_parts(piece, position + done));
         done += piece[0].size();
     }
+    if (priority_) priority_->on_write(total_bytes, begin, JournalPriority::Clock::now());
     return {};
+}
+
+void PosixFile::yield_to_journal(std::size_t size) const {
+    if (!priority_ || !IoPool::is_pool_thread()) return;
+    const auto asked_at = JournalPriority::Clock::now();
+    while (priority_->delays_read(size, asked_at, JournalPriority::Clock::now()))
+        std::this_thread::sleep_for(std::chrono::milliseconds(1));
 }
 
 bool PosixFile::set_direct(bool is_direct) {
@@ -108,6 +138,7 @@ Result<> PosixFile::write_parts(std::span<const ByteView> parts, std::uint64_t p
 }
 
 Result<std::size_t> PosixFile::read_at(MutableBytes into, std::uint64_t position) const {
+    yield_to_journal(into.size());
     const auto call = begin_call();
     std::size_t done = 0;
     while (done < into.size()) {
@@ -170,13 +201,19 @@ Result<> PosixFile::sync() {
 
 void PosixFile::async_sync(runtime::Shard& home, runtime::Handler<Result<>> handler) {
     auto sync_here = [this] { return sync(); };
-    syncs_.post(*new runtime::detail::CallWork<decltype(sync_here), Result<>>(sync_here, home, std::move(handler)));
+    pools_.syncs.post(*new runtime::detail::CallWork<decltype(sync_here), Result<>>(sync_here, home, std::move(handler)));
 }
 
+// The call sleeps whenever the device's queue is long, so a thread of its own makes it.
 void PosixFile::write_back(std::uint64_t position, std::uint64_t size) {
-    const auto call = begin_call();
-    // Only a hint: where it fails, the sync that follows does the work, and reports.
-    ::sync_file_range(descriptor_, static_cast<off64_t>(position), static_cast<off64_t>(size), SYNC_FILE_RANGE_WRITE);
+    if (!write_back_) write_back_ = std::make_shared<WriteBack>(descriptor_);
+    write_back_->end = position + size;
+    if (position < write_back_->begin) write_back_->begin = position;
+    if (write_back_->is_queued.exchange(true)) return;
+    auto run = [held = std::weak_ptr(write_back_)] {
+        if (const auto alive = held.lock()) alive->run();
+    };
+    pools_.write_backs.post(*new runtime::detail::CallableWork<decltype(run)>(std::move(run)));
 }
 
 }  // namespace moldau::posix

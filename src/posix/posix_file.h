@@ -10,14 +10,22 @@
 
 #include "direct_buffer.h"
 #include "io_pool.h"
+#include "journal_priority.h"
 
 namespace moldau::posix {
 
 class PosixFile final : public runtime::File {
  public:
-    /// Takes `descriptor`. `syncs` must outlive the calls of async_sync, not the file. `activity` may be null.
-    PosixFile(int descriptor, std::string path, IoPool& syncs, std::shared_ptr<runtime::DiskActivity> activity)
-        : descriptor_(descriptor), path_(std::move(path)), syncs_(syncs), activity_(std::move(activity)) {}
+    /// They must outlive the calls of async_sync() and write_back(), not the file.
+    struct Pools {
+        IoPool& syncs;
+        IoPool& write_backs;
+    };
+
+    /// Takes `descriptor`. The pointers may be null.
+    PosixFile(int descriptor, std::string path, Pools pools, std::shared_ptr<runtime::DiskActivity> activity,
+              std::shared_ptr<JournalPriority> priority)
+        : descriptor_(descriptor), path_(std::move(path)), pools_(pools), activity_(std::move(activity)), priority_(std::move(priority)) {}
     PosixFile(const PosixFile&) = delete;
     PosixFile& operator=(const PosixFile&) = delete;
     ~PosixFile() override;
@@ -36,17 +44,23 @@ class PosixFile final : public runtime::File {
     int descriptor() const override { return descriptor_; }
 
  private:
+    struct WriteBack;
+
     runtime::DiskActivity::Call begin_call() const { return runtime::DiskActivity::Call(activity_.get()); }
     Result<> write_parts(std::span<const ByteView> parts, std::uint64_t position);
+    /// On the I/O pool, delays a read of `size` bytes while the device is too busy for the journal.
+    void yield_to_journal(std::size_t size) const;
     bool set_direct(bool is_direct);
 
     const int descriptor_;
     const std::string path_;
-    IoPool& syncs_;
+    const Pools pools_;
     const std::shared_ptr<runtime::DiskActivity> activity_;
+    const std::shared_ptr<JournalPriority> priority_;
     mutable std::atomic<bool> reads_cannot_try_ = false;  // this file system knows no RWF_NOWAIT
     bool is_direct_ = false;
     DirectBuffer direct_buffer_;
+    std::shared_ptr<WriteBack> write_back_;  // from the first write_back() on; it then owns the descriptor
 };
 
 }  // namespace moldau::posix

@@ -39,10 +39,11 @@ def mount_volume(stack: contextlib.ExitStack) -> pathlib.Path:
     stack.callback(_run, "umount", "--lazy", image)
     device = _run("losetup", "--find", "--show", "--direct-io=on", image)
     stack.callback(_run, "losetup", "--detach", device)
-    # A cloud volume has no cache to flush.
-    cache = pathlib.Path("/sys/block", pathlib.Path(device).name, "queue/write_cache")
-    stack.callback(cache.write_text, cache.read_text())
-    cache.write_text("write through")
+    # A cloud volume has no cache to flush, and Linux's default readahead.
+    for name, value in (("write_cache", "write through"), ("read_ahead_kb", "128")):
+        setting = pathlib.Path("/sys/block", pathlib.Path(device).name, "queue", name)
+        stack.callback(setting.write_text, setting.read_text())
+        setting.write_text(value)
     _run("mkfs.ext4", "-q", "-E", "nodiscard,lazy_journal_init", device)
     _run("mount", "-o", "noinit_itable", device, mount)
     stack.callback(_run, "umount", mount)
@@ -54,7 +55,9 @@ def start_nodes(stack: contextlib.ExitStack, directory: pathlib.Path, prefix: Se
     stack.callback(setattr, contestants, "pinned", contestants.pinned)
     contestants.pinned = False
     authority = secured.Authority(directory)
-    racers = [Racer(name, 1, directory, authority, prefix) for name in ("moldau", "before")[: 1 + bool(contestants.before)]]
+    racers = [
+        Racer(name, 1, directory, authority, prefix) for name in ("moldau", "before")[: 1 + bool(contestants.before)]
+    ]
     for racer in racers:
         stack.callback(racer.cluster.close)
         racer.cluster.start()

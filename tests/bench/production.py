@@ -134,7 +134,10 @@ class Racer:
             return {("CPU", load.unit): cpu * scale / amount, ("rate", RATE_UNITS[load.unit]): amount / elapsed}
         figures: Figures = {("CPU", load.unit): cpu * 1000 / done["seconds"]}
         for bystander in beside:
-            figures |= {("p99", "ms"): done["p99_us"] / 1000, ("p99 of the bystander", "ms"): bystander["p99_us"] / 1000}
+            figures |= {
+                ("p99", "ms"): done["p99_us"] / 1000,
+                ("p99 of the bystander", "ms"): bystander["p99_us"] / 1000,
+            }
         return figures
 
     def warm_up(self, loads: Sequence[Load], is_quick: bool) -> None:

@@ -33,7 +33,9 @@ def medium_batches(name: str, codec: str) -> Load:
 
 def steady(name: str, config: str = "") -> Load:
     """100 MB/s before compression, beside 500 records a second with acks=1."""
-    bystander = Load("", "crowd-produce", AT_FIXED_RATE, {"clients": 20, "size": 1, "acks": 1, "rate": 500}, partitions=1)
+    bystander = Load(
+        "", "crowd-produce", AT_FIXED_RATE, {"clients": 20, "size": 1, "acks": 1, "rate": 500}, partitions=1
+    )
     options = {**medium_batches(name, "lz4").options, "rate": 1500}
     return Load(name, "crowd-produce", AT_FIXED_RATE, options, False, 16, config, 5.0, bystander)
 

@@ -13,6 +13,7 @@
 namespace moldau::posix {
 
 class IoPool;
+class JournalPriority;
 
 struct DiskOptions {
     /// How many syncs run at once. Files that are synced in parallel gain up to about eight.
@@ -50,12 +51,20 @@ class PosixDisk final : public runtime::Disk {
     void pause_journal_write(runtime::Wakeup& wakeup, runtime::Duration limit) override;
 
  private:
-    /// Returns the activity of the innermost watched directory that holds `path`; null if there is none.
+    struct Watched {
+        std::string directory;
+        std::shared_ptr<runtime::DiskActivity> activity;
+        std::shared_ptr<JournalPriority> priority;
+    };
+
+    /// Returns the innermost watched directory that holds `path`; null if there is none.
+    const Watched* find_watched(const std::string& path) const;
     std::shared_ptr<runtime::DiskActivity> activity_of(const std::string& path) const;
 
-    std::vector<std::pair<std::string, std::shared_ptr<runtime::DiskActivity>>> watched_;  // longer paths first
+    std::vector<Watched> watched_;  // longer paths first
     std::unique_ptr<IoPool> syncs_;
     std::unique_ptr<IoPool> journals_;
+    std::unique_ptr<IoPool> write_backs_;
     std::unique_ptr<IoPool> pool_;
 };
 
