@@ -17,7 +17,7 @@ JOURNAL_BYTES = 128 << 20
 
 
 class KernelThreads:
-    """Counts the processor time of the kernel's own threads from its creation on. They write dirty pages, for example."""
+    """Counts the processor time of the kernel's threads from now on. They write dirty pages, for example."""
 
     def __init__(self):
         self._before = self._read()

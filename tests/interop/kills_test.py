@@ -17,12 +17,11 @@ import threading
 import unittest
 
 import interop
-from interop import apache_kafka, moldau_broker
-
 import last_release
 import processes
 import soak
 import wire
+from interop import apache_kafka, moldau_broker
 
 KILLS = int(os.environ.get("MOLDAU_KILLS", "200"))
 PARTITIONS = 2
