@@ -126,7 +126,7 @@ class Log {
     /// how far it came: whole batches, and nothing of the others is left. Errors: invalid when offsets do not rise;
     /// would_block while has_unsynced_truncation(); no_space; io. Messages of formats v0 and v1 count as batches.
     ///
-    /// With the `owner` of a single batch, the log may *gather* it while a flush is in flight: the batch stays in its
+    /// With the `owner` of a single batch, the log may *gather* it if its segment has reserved room: the batch stays in its
     /// buffer until it is read, or at the latest until it becomes durable. Requires: a flush of it is asked for next.
     Result<> append(std::span<const ByteView> batches, Timestamp now, const BufferOwner& owner = {});
     /// Lets the segment have all batches, so that they survive the end of the process. Sets failure() if it cannot.
