@@ -35,7 +35,7 @@ class AclFlags {
         add_resource("--user-principal", AclResource::user, "A user for whom tokens are created or described");
         command.add_flag_callback(
             "--cluster", [this] { names_[AclResource::cluster] = {std::string(metadata::cluster_resource)}; },
-            "The cluster");
+            "The cluster resource; this does not include its topics or groups");
         if (is_listing) return;
         command
             .add_option("--operation", operations_,
@@ -43,8 +43,11 @@ class AclFlags {
                         "All and others, separated by commas")
             ->delimiter(',')
             ->allow_extra_args(false);
-        command.add_flag("--producer", is_producer_, "Write and Describe on the topics and transactional ids");
-        command.add_flag("--consumer", is_consumer_, "Read and Describe on the topics, Read on the groups");
+        command.add_flag("--producer", is_producer_,
+                         "Write and Describe on the named topics and transactional ids; unlike in kafka-acls, Create "
+                         "is not included");
+        command.add_flag("--consumer", is_consumer_,
+                         "Read and Describe on the topics of --topic, and Read on the groups of --group");
         command.add_option("--host", host_, "The client's address, or a range such as 10.0.0.0/8 (default: any)");
     }
 
@@ -180,7 +183,8 @@ void define_acls(CLI::App& root, Plan& plan) {
     auto removes_denials = std::make_shared<bool>(false);
     auto removes_all = std::make_shared<bool>(false);
     CLI::App* revoke = add(
-        "revoke", "Remove grants of the named operations; if none is named, all grants on the resources",
+        "revoke",
+        "Remove a principal's grants on the named resources: for the named operations, or else for all operations",
         "Examples:\n  moldau acl revoke alice --topic orders\n  moldau acl revoke bob --topic logs-audit --denials\n"
         "  moldau acl revoke carl --all",
         [removes_denials, removes_all](AclFlags& flags) -> SecurityCommand {

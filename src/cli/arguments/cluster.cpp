@@ -105,8 +105,9 @@ void define_features(CLI::App& cluster, Plan& plan) {
 
 void define_unregister(CLI::App& cluster, Plan& plan) {
     auto asked = std::make_shared<UnregisterBroker>();
-    CLI::App& command =
-        *cluster.add_subcommand("unregister", "Remove the registration of a broker that has stopped permanently");
+    CLI::App& command = *cluster.add_subcommand("unregister",
+                                                "Remove the registration of a broker that has stopped permanently. Its "
+                                                "replicas are not moved; 'cluster decommission' does that");
     command
         .add_option_function<std::int32_t>(
             "BROKER,-i,--id", [asked](std::int32_t id) { asked->broker = NodeId(id); },
@@ -135,8 +136,8 @@ void define_clients(CLI::App& root, Plan& plan) {
 }
 
 void define_cluster(CLI::App& root, Plan& plan) {
-    CLI::App& cluster =
-        *root.add_subcommand("cluster", "Show the cluster, its health, quorum and features; balance it");
+    CLI::App& cluster = *root.add_subcommand(
+        "cluster", "Show the cluster's health, quorum and features; balance, drain and remove brokers");
     cluster.require_subcommand(1);
     define_cluster_command<ClusterId>(cluster, plan, "id", "Show the cluster's id",
                                       "Examples:\n  moldau cluster id -b 127.0.0.1:9092");

@@ -123,7 +123,7 @@ void add_changes(CLI::App& command, KeyValues& add, std::vector<std::string>& re
     add_repeated(command, "--add-config", add, parse_setting_list,
                  "Set several configurations, separated by commas: key=value,key=[value,value]");
     add_repeated(command, "--delete,--delete-config", remove, parse_setting_names,
-                 "Reset configurations to their defaults, separated by commas; may be repeated");
+                 "Reset these keys to their defaults; separate them by commas, or repeat the option");
 }
 
 void define_config(CLI::App& root, Plan& plan) {

@@ -6,8 +6,8 @@ namespace moldau::cli {
 
 void define_declared(CLI::App& root, Plan& plan) {
     auto asked = std::make_shared<Apply>();
-    CLI::App& apply =
-        *root.add_subcommand("apply", "Make topics, settings, users, ACLs, quotas and schemas match YAML files");
+    CLI::App& apply = *root.add_subcommand(
+        "apply", "Create and update topics, settings, users, ACLs, quotas and schemas from YAML files");
     apply
         .add_option(
             "-f,--file", asked->paths,

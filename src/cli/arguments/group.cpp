@@ -141,7 +141,7 @@ void define_group_reset(CLI::App& group, Plan& plan) {
     CLI::App& command = *group.add_subcommand("reset-offsets", "Preview or reset the committed offsets of groups");
     add_group(command, asked->groups, "Names of the groups");
     command.add_flag("--all-groups", asked->all_groups,
-                     "All consumer groups; with --from-file, all groups in the file");
+                     "All consumer, share and streams groups; with --from-file, all groups in the file");
     add_topic_partitions(command, asked->topics, "A topic, or some of its partitions; may be repeated");
     command.add_flag("--all-topics", *all, "All partitions for which the group has committed offsets");
     add_reset_targets(command, *asked);
@@ -182,7 +182,7 @@ void define_group_delete(CLI::App& group, Plan& plan) {
     auto asked = std::make_shared<GroupDelete>();
     CLI::App& command = *group.add_subcommand("delete", "Delete groups with all their offsets");
     add_group(command, asked->groups, "Names of the groups");
-    command.add_flag("--all-groups", asked->all_groups, "All consumer groups");
+    command.add_flag("--all-groups", asked->all_groups, "Delete all consumer, share and streams groups");
     add_connect_options(command, plan);
     command.footer(fmt::format("{}  moldau group delete readers", after_a_commit));
     command.callback([asked, &plan] {
@@ -193,7 +193,8 @@ void define_group_delete(CLI::App& group, Plan& plan) {
 
 void define_group_delete_offsets(CLI::App& group, Plan& plan) {
     auto asked = std::make_shared<GroupDeleteOffsets>();
-    CLI::App& command = *group.add_subcommand("delete-offsets", "Delete offsets of a group");
+    CLI::App& command =
+        *group.add_subcommand("delete-offsets", "Delete a group's committed offsets for the named topics");
     add_group(command, asked->group, "Name of the group")->required();
     add_topic_partitions(command, asked->topics, "A topic, or some of its partitions; may be repeated")->required();
     add_connect_options(command, plan);
@@ -203,7 +204,8 @@ void define_group_delete_offsets(CLI::App& group, Plan& plan) {
 
 void define_group_redrive(CLI::App& group, Plan& plan) {
     auto asked = std::make_shared<GroupRedrive>();
-    CLI::App& command = *group.add_subcommand("redrive", "Send the dead letters of a share group back to their topics");
+    CLI::App& command = *group.add_subcommand(
+        "redrive", "Send the dead letters of a share group back to their topics, where all groups read them again");
     add_group(command, asked->group, "Name of the share group")->required();
     command.add_option("--from", asked->from, "The dead-letter topic (default: the one in the group's settings)")
         ->type_name("TOPIC");

@@ -3,7 +3,8 @@
 namespace moldau::cli {
 
 void define_migrate(CLI::App& root, Plan& plan) {
-    CLI::App& migrate = *root.add_subcommand("migrate", "Replace a running Apache Kafka cluster, node by node");
+    CLI::App& migrate = *root.add_subcommand(
+        "migrate", "Check and monitor the replacement of an Apache Kafka cluster's nodes by Moldau");
     migrate.require_subcommand(1);
 
     auto checked = std::make_shared<MigrateCheck>();
@@ -22,7 +23,8 @@ void define_migrate(CLI::App& root, Plan& plan) {
         "status", "Show which nodes run Kafka or Moldau, and whether each can be stopped safely");
     status
         .add_option_function<std::int32_t>(
-            "-n,--node", [asked](std::int32_t id) { asked->node = NodeId(id); }, "The node that you want to stop next")
+            "-n,--node", [asked](std::int32_t id) { asked->node = NodeId(id); },
+            "Check whether this node can be stopped safely; the command does not stop it")
         ->check(whole_number(0));
     add_wait(status, asked->wait, "Check again until the node can be stopped, at most for this long (default 10m)");
     add_connect_options(status, plan);

@@ -90,7 +90,9 @@ void add_switch_options(CLI::App& command, const AskedMirror& asked) {
         ->type_name("FILE");
     command.add_option("--back", asked->back,
                        "The mirror on the source that copies from this cluster; needed if there are several");
-    command.add_flag("--cancel", asked->cancels, "Make the source writable again after an unfinished switch");
+    command.add_flag("--cancel", asked->cancels,
+                     "Cancel an unfinished switch: the source's topics become writable again, unless they are already "
+                     "promoted here");
 }
 
 struct MirrorVerbRow {
@@ -105,7 +107,8 @@ constexpr MirrorVerbRow tails_verb{
     "--topics orders --to orders --discard --execute"};
 
 constexpr std::array<MirrorVerbRow, 15> mirror_verbs{{
-    {MirrorVerb::create, "create", "Copy topics and group offsets of another cluster",
+    {MirrorVerb::create, "create",
+     "Create a mirror, which continuously copies topics and group offsets from another cluster into this one",
      "dr --source old1:9092 --topics '.*' --execute"},
     {MirrorVerb::list, "list", "List the mirrors with their lag", ""},
     {MirrorVerb::describe, "describe", "Show a mirror's topics, lag and problems", "dr --partitions"},
@@ -114,17 +117,22 @@ constexpr std::array<MirrorVerbRow, 15> mirror_verbs{{
     {MirrorVerb::pause, "pause", "Pause copying", "dr --topics 'logs-.*' --execute"},
     {MirrorVerb::resume, "resume", "Resume copying", "dr --execute"},
     {MirrorVerb::promote, "promote",
-     "Make mirrored topics writable once they have caught up; stop the source's clients first", "dr --execute"},
+     "Make mirrored topics writable once they have caught up. The source must be reachable; stop its clients first",
+     "dr --execute"},
     {MirrorVerb::failover, "failover",
      "Make mirrored topics writable at once, without catching up; use it if the source is lost", "dr --execute"},
-    {MirrorVerb::switch_roles, "switch", "Swap source and mirror between two Moldau clusters, without losing records",
+    {MirrorVerb::switch_roles, "switch",
+     "Swap source and mirror between two running Moldau clusters, without losing records. Run it against the mirroring "
+     "cluster; the source needs a mirror in the opposite direction",
      "dr --source a1:9092 --execute"},
-    {MirrorVerb::rejoin, "rejoin", "After a failover or a drill, make this cluster mirror the other one again",
+    {MirrorVerb::rejoin, "rejoin",
+     "After a failover or a drill, make this cluster mirror the other one again. Records that only this cluster has "
+     "are removed from its topics, and saved for 'mirror tails'",
      "back --source b1:9092 --execute"},
     {MirrorVerb::attach, "attach", "Make the former source mirror the promoted topics; one step of 'mirror rejoin'",
      "back --execute"},
     {MirrorVerb::restore, "restore",
-     "Save and remove records that the source lacks, then resume copying; one step of 'mirror rejoin'",
+     "Save and remove this cluster's records that the source lacks, then resume copying; one step of 'mirror rejoin'",
      "back --execute"},
     tails_verb,
     {MirrorVerb::remove, "delete", "Delete a mirror whose topics are all promoted; the topics are kept",
@@ -158,14 +166,22 @@ void define_mirror_verb(CLI::App& group, Plan& plan, const MirrorVerbRow& row) {
                          "Also compare the records, which reads all of them in both clusters");
     if (row.verb == MirrorVerb::promote || row.verb == MirrorVerb::switch_roles || row.verb == MirrorVerb::restore ||
         row.verb == MirrorVerb::rejoin)
-        command.add_flag("--accept-loss", asked->accepts_loss,
-                         "Continue even if differences between the clusters will remain afterwards");
+        command.add_flag(
+            "--accept-loss", asked->accepts_loss,
+            row.verb == MirrorVerb::promote ? "Promote even if differences from the source would remain. The source "
+                                              "must still be reachable; if it is lost, use 'mirror failover'"
+            : row.verb == MirrorVerb::switch_roles
+                ? "Switch even if differences between the clusters would remain. Both must still be reachable; if the "
+                  "source is lost, use 'mirror failover'"
+            : row.verb == MirrorVerb::rejoin ? "Rejoin even if differences from the source would remain, or if records "
+                                               "that are only in remote storage would be removed without being saved"
+                                             : "Resume copying even if differences from the source would remain");
     if (row.verb == MirrorVerb::switch_roles) add_switch_options(command, asked);
     if (row.verb == MirrorVerb::tails) {
         command.add_option("--to", asked->target, "Produce each committed record of the tails once into this topic")
             ->type_name("TOPIC");
         command.add_flag("--discard", asked->discards,
-                         "Delete the tails on all brokers; with --to, after their records are produced");
+                         "Delete the tails on all brokers. Their records are lost unless --to produces them first");
         add_parsed<Moment>(
             command, "--since", asked->since, parse_moment,
             "Only tails saved since this time (UTC unless you add a zone), or within a time span such as 2h")

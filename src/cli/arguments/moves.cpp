@@ -43,7 +43,8 @@ void define_move(CLI::App& partition, Plan& plan) {
     from->needs(to)->excludes(replicas);
     to->needs(from);
     command
-        .add_option("--from-file,--reassignment-json-file", asked->file, "The JSON file of kafka-reassign-partitions")
+        .add_option("--from-file,--reassignment-json-file", asked->file,
+                    "Read the moves from a JSON file in the format of kafka-reassign-partitions")
         ->type_name("FILE")
         ->excludes(topics);
     auto within = std::make_shared<DirectoryMove>();
@@ -74,7 +75,7 @@ void define_move(CLI::App& partition, Plan& plan) {
 
 void define_moves(CLI::App& partition, Plan& plan) {
     auto asked = std::make_shared<PartitionMoves>();
-    CLI::App& command = *partition.add_subcommand("moves", "Show the running moves");
+    CLI::App& command = *partition.add_subcommand("moves", "Show the running replica moves (partition reassignments)");
     command.add_flag("--wait", asked->waits,
                      "Wait for the moves to finish, then remove their throttle and elect the preferred leaders");
     finish_definition(command, plan, asked, "Examples:\n  moldau partition moves\n  moldau partition moves --wait");
@@ -82,9 +83,10 @@ void define_moves(CLI::App& partition, Plan& plan) {
 
 void define_cancel(CLI::App& partition, Plan& plan) {
     auto asked = std::make_shared<PartitionCancel>();
-    CLI::App& command = *partition.add_subcommand("cancel", "Cancel running moves, and remove their throttle");
+    CLI::App& command = *partition.add_subcommand(
+        "cancel", "Cancel the running moves of the named topics, or all moves with --all, and remove their throttle");
     auto* topics = add_partition_filters(command, asked->filters, "Topics, or partitions such as orders:0,1");
-    auto* all = command.add_flag_callback("--all", [] {}, "All moves")->excludes(topics);
+    auto* all = command.add_flag_callback("--all", [] {}, "Cancel the running moves of all topics")->excludes(topics);
     finish_definition(command, plan, asked, "Examples:\n  moldau partition cancel --all");
     command.callback([asked, all, &plan] {
         if (asked->filters.empty() && all->empty()) throw CLI::RequiredError("TOPIC, or --all,");
@@ -107,12 +109,13 @@ void define_elect(CLI::App& partition, Plan& plan) {
 }  // namespace
 
 std::array<CLI::Option*, 3> add_move_options(CLI::App& command, MoveOptions& options) {
-    return {command.add_flag("--execute", options.execute, "Carry out the plan"),
+    return {command.add_flag("--execute", options.execute, "Start the moves; without it, only the plan is shown"),
             add_parsed<std::size_t>(command, "--throttle", options.throttle_bytes, parse_rate,
                                     "Bytes per second that each broker may copy (default: no limit)")
                 ->type_name("N(KiB|MiB|GiB)"),
             command.add_flag_callback(
-                "--no-wait", [&options] { options.waits = false; }, "Exit as soon as the moves have started")};
+                "--no-wait", [&options] { options.waits = false; },
+                "Exit as soon as the moves have started. A throttle stays until 'partition moves --wait' removes it")};
 }
 
 void define_partition(CLI::App& root, Plan& plan) {
@@ -133,8 +136,8 @@ void define_balancer(CLI::App& root, Plan& plan) {
     };
     define(BalancerVerb::status, "status", "Show the balancer's state, and its latest moves with their reasons");
     define(BalancerVerb::enable, "enable", "Turn the balancer on (sets moldau.balance.enable for all brokers)");
-    define(BalancerVerb::disable, "disable", "Turn the balancer off");
-    define(BalancerVerb::pause, "pause", "Stop the balancer from starting new moves");
+    define(BalancerVerb::disable, "disable", "Turn the balancer off; running moves continue");
+    define(BalancerVerb::pause, "pause", "Stop the balancer from starting new moves; running moves continue");
     define(BalancerVerb::resume, "resume", "Let a paused balancer start moves again");
 }
 
@@ -153,7 +156,8 @@ void define_cluster_moves(CLI::App& cluster, Plan& plan) {
                           "  moldau cluster balance --throttle 50MiB --execute");
 
     auto drain = std::make_shared<ClusterDrain>();
-    CLI::App& draining = *cluster.add_subcommand("drain", "Move partition leadership off a broker, before maintenance");
+    CLI::App& draining = *cluster.add_subcommand(
+        "drain", "Move partition leadership off a broker until you run this with --undo; its replicas stay");
     add_broker_id(draining, "BROKER", drain->broker, "The broker's id")->required()->option_text(" ");
     draining.add_flag("--undo", drain->is_undone, "Let the broker lead partitions again");
     finish_definition(
@@ -162,8 +166,8 @@ void define_cluster_moves(CLI::App& cluster, Plan& plan) {
         "a partition.\n\nExamples:\n  moldau cluster drain 2\n  moldau cluster drain 2 --undo");
 
     auto decommission = std::make_shared<ClusterDecommission>();
-    CLI::App& emptying =
-        *cluster.add_subcommand("decommission", "Move all replicas off brokers that you want to remove");
+    CLI::App& emptying = *cluster.add_subcommand(
+        "decommission", "Move all replicas off brokers that you want to remove, and unregister those that are stopped");
     emptying
         .add_option_function<std::vector<std::string>>(
             "BROKER",

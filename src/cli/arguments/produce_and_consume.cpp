@@ -155,7 +155,9 @@ void define_produce(CLI::App& root, Plan& plan) {
                 "--json", asked->json,
                 "Each line is a record as 'consume --json' prints it, with its key, headers, timestamp and partition")
             ->excludes("--key-separator", "--header-separator", "--null", "--raw");
-    command.add_flag("--repartition", asked->repartitions, "With --json: choose the partition by the key instead")
+    command
+        .add_flag("--repartition", asked->repartitions,
+                  "With --json: ignore each line's partition, and choose the partition by the key")
         ->needs(json)
         ->excludes("--partition");
     command
@@ -216,7 +218,7 @@ void define_produce(CLI::App& root, Plan& plan) {
 void define_consume(CLI::App& root, Plan& plan) {
     using Kind = StartPosition::Kind;
     auto asked = std::make_shared<Consume>();
-    CLI::App& command = *root.add_subcommand("consume", "Print, search or copy the records of topics");
+    CLI::App& command = *root.add_subcommand("consume", "Print or search the records of topics");
     add_topics(command, "TOPIC,--topic", asked->more_topics, parse_topics, "The topics")->required();
 
     auto* start = command.add_option_group("Start", "Where to begin (default: latest); choose one");
@@ -258,8 +260,9 @@ void define_consume(CLI::App& root, Plan& plan) {
         "How to print a record: %k key, %v value, %h headers, %t topic, %p partition, %o offset, %T time in ms, %K key "
         "size, %V value size, %%; \\n, \\t, \\0, \\xHH");
     command.add_flag("--json", asked->json, "Print each record as one line of JSON")->excludes(format);
-    auto* decode = command.add_flag("--decode", asked->decode,
-                                    "Print keys and values that name a schema (Avro, Protobuf, JSON Schema) as JSON");
+    auto* decode = command.add_flag(
+        "--decode", asked->decode,
+        "Decode keys and values with the schema registry (Avro, Protobuf, JSON Schema), and print them as JSON");
     add_registry_option(command, plan)->needs(decode);
     command.add_option("--null", asked->null_text, "The text to print for a null key or value (default: nothing)");
     auto* committed = command.add_flag("--read-committed", asked->read_committed,
@@ -273,9 +276,9 @@ void define_consume(CLI::App& root, Plan& plan) {
         ->excludes(committed);
     add_replaced(command, {"--property", "--formatter-property"},
                  "--format says what is printed, such as --format '%k\\t%v\\n' for keys and values; or --json");
-    auto* group = command.add_option(
-        "-g,--group", asked->group,
-        "Read one topic as a member of this consumer group, starting at the group's committed offsets");
+    auto* group = command.add_option("-g,--group", asked->group,
+                                     "Read one topic as a member of this consumer group. Starts at the group's "
+                                     "committed offsets and commits new ones, also past records that a filter skips");
     auto* share_group = command.add_option(
         "--share-group", asked->share_group,
         "Use the topic as a queue: each record goes to one member of this share group, and is accepted once printed");

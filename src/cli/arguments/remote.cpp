@@ -45,7 +45,8 @@ void add_backup_option(CLI::App& command, RemoteCommand& asked) {
 void add_forget_options(CLI::App& command, RemoteCommand& asked) {
     command
         .add_option("OWNER", asked.backup,
-                    "The cluster to forget: the part before the slash in its backups' names ('remote list --backups')")
+                    "The cluster whose objects are deleted: the part before the slash in its backups' names ('remote "
+                    "list --backups')")
         ->required()
         ->transform(without_carriage_return)
         ->option_text(" ");
@@ -114,14 +115,15 @@ void define_remote(CLI::App& root, Plan& plan) {
            "It changes nothing. The exit code is 1 if it finds any.");
     define(
         RemoteCommand::Verb::restore, "restore",
-        "Rebuild topics, settings, ACLs, group offsets and schemas from the store",
+        "Restore from the store the topics, settings, ACLs, group offsets and schemas that a running cluster lacks",
         "The command adds only what the cluster lacks, so you can repeat it. If the backup is incomplete or damaged,\n"
         "the exit code is 1, unless you accept the loss with --accept-loss or --after-gaps.");
     define(RemoteCommand::Verb::verify, "verify",
            "Read all objects of a backup and check them; needs no running cluster",
            "The exit code is 1 if the backup is incomplete, or an object is missing or damaged.");
     define(
-        RemoteCommand::Verb::forget, "forget", "Remove the backups and segments of a cluster that is gone",
+        RemoteCommand::Verb::forget, "forget",
+        "Delete from the store the backups and segments of a cluster that no longer exists",
         "The command connects to a running cluster that uses the same store. It never removes that cluster's objects.");
 }
 

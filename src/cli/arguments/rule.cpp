@@ -23,8 +23,10 @@ void add_rule_parts(CLI::App& command, RuleCommand& asked) {
         command.add_option_function<std::string>(fmt::format("--{}", name), take, help)->type_name(type);
     };
     add(part::prefix, "TEXT", "Apply the rule to topics whose names start with this text (default: all)");
-    add(part::pattern, "REGEX", "A regular expression that the whole topic name must match");
-    add(part::partitions, "RANGE", "Allowed numbers of partitions, such as 1..12");
+    add(part::pattern, "REGEX",
+        "Allowed topic names, as a regular expression for the whole name; --prefix selects the topics that the rule "
+        "applies to");
+    add(part::partitions, "RANGE", "Allowed numbers of partitions per topic, such as 1..12");
     add(part::replicas, "RANGE", "Allowed replication factors, such as 3.. for at least 3");
     const auto take_settings = [&asked](const std::vector<std::string>& texts) {
         for (const std::string& text : texts) {
@@ -45,7 +47,8 @@ void add_rule_parts(CLI::App& command, RuleCommand& asked) {
 
 void define_rules(CLI::App& root, Plan& plan) {
     using enum RuleCommand::Verb;
-    CLI::App& group = *root.add_subcommand("rule", "Limit the names, sizes and settings of topics");
+    CLI::App& group =
+        *root.add_subcommand("rule", "Limit the names, partition counts, replication factors and settings of topics");
     group.require_subcommand(1);
     const auto define = [&](RuleCommand::Verb verb, const char* name, const char* help, const char* notes) {
         const auto asked = std::make_shared<RuleCommand>(verb);

@@ -134,8 +134,9 @@ void define_schema_delete(CLI::App& group, Plan& plan) {
 
 void define_schema_set_highest_id(CLI::App& group, Plan& plan) {
     auto asked = std::make_shared<SchemaSetHighestId>();
-    CLI::App& command =
-        *group.add_subcommand("set-highest-id", "Set the highest used schema id; new schemas get ids above it");
+    CLI::App& command = *group.add_subcommand(
+        "set-highest-id",
+        "Set the highest used schema id. Ids above it are assigned to new schemas, even if they were used before");
     command.add_option("ID", asked->id, "Must be at least the highest schema id that any record uses")
         ->required()
         ->check(whole_number(0))

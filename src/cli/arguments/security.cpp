@@ -31,7 +31,10 @@ void define_user_set(CLI::App& user, Plan& plan, const std::string& verb, const 
         .add_option("--write-config", asked->client_file,
                     "Write a client properties file for this user; the password is random unless one is given")
         ->type_name("FILE");
-    command.add_option("--mechanism", asked->mechanisms, "Only this mechanism (default: both)")
+    command
+        .add_option("--mechanism", asked->mechanisms,
+                    "Set the password only for this mechanism, and delete the user's password for the other (default: "
+                    "set both)")
         ->transform(CLI::IsMember({"SCRAM-SHA-256", "SCRAM-SHA-512"}, CLI::ignore_case))
         ->allow_extra_args(false);
     command.add_option("--iterations", asked->iterations, "Iterations of the password hash (default 4096)")
@@ -53,11 +56,11 @@ void add_quota_entity(CLI::App& command, QuotaEntity& entity) {
             [&entity, type](const std::string& name) {
                 entity[type] = type == std::string_view("user") && name.starts_with("User:") ? name.substr(5) : name;
             },
-            fmt::format("One {}", type));
+            fmt::format("Select the quotas of this {}", type));
         command
             .add_flag_callback(
                 fmt::format("--default-{}", flag), [&entity, type] { entity[type] = std::nullopt; },
-                fmt::format("Each {} without a quota of its own", type))
+                fmt::format("Select the default quotas, which apply to each {} that has no quota of its own", type))
             ->excludes(named);
     }
 }
@@ -94,12 +97,16 @@ void define_quota_change(CLI::App& quota, Plan& plan, bool is_removal) {
         {"--connections", "connection_creation_rate", "New connections per second from an IP address"}};
     auto asked = std::make_shared<QuotaChange>();
     CLI::App& command =
-        is_removal ? *quota.add_subcommand("remove", "Remove the named quotas, or all of a user, client or address")
-                   : *quota.add_subcommand("set", "Set quotas of a user, client or address");
+        is_removal
+            ? *quota.add_subcommand(
+                  "remove", "Remove quotas of a user, client or address: those that you name, or else all of them")
+            : *quota.add_subcommand("set", "Set quotas of a user, client or address");
     add_quota_entity(command, asked->entity);
     for (const Kind& kind : kinds) {
         if (is_removal) {
-            command.add_flag_callback(kind.flag, [asked, kind] { asked->values[kind.key] = std::nullopt; }, kind.help);
+            command.add_flag_callback(
+                kind.flag, [asked, kind] { asked->values[kind.key] = std::nullopt; },
+                fmt::format("Remove the quota {}", kind.key));
         } else {
             command
                 .add_option_function<std::string>(
@@ -169,7 +176,7 @@ void define_tokens(CLI::App& root, Plan& plan) {
     auto asked = std::make_shared<TokenExpire>();
     CLI::App& expire = *token.add_subcommand("expire", "Expire tokens now");
     auto* ids = expire.add_option("TOKEN", asked->ids, "The ids of the tokens");
-    add_token_owner(expire, asked->owner, "All tokens of this user")->excludes(ids);
+    add_token_owner(expire, asked->owner, "Expire all tokens of this user")->excludes(ids);
     add_connect_options(expire, plan, false);
     expire.footer(
         "To expire other users' tokens, you need the Alter permission on the cluster.\n\n"
@@ -187,7 +194,7 @@ void define_users(CLI::App& root, Plan& plan) {
     CLI::App& user = *root.add_subcommand("user", "Create, list and delete users who log in by SCRAM");
     user.require_subcommand(1);
     define_user_set(user, plan, "create", "Create a user");
-    define_user_set(user, plan, "alter", "Give a user another password");
+    define_user_set(user, plan, "alter", "Replace a user's password");
 
     CLI::App& list = *user.add_subcommand("list", "List the users and their mechanisms");
     add_connect_options(list, plan);

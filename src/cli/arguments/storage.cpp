@@ -39,7 +39,8 @@ void define_tails(CLI::App& storage, Plan& plan) {
         ->required()
         ->check(not_empty())
         ->type_name("DIR");
-    CLI::App* discard = add(Action::discard, "discard", "Delete saved tails", " 5c1f09a27be4d310");
+    CLI::App* discard = add(Action::discard, "discard",
+                            "Delete saved tails, which may be the last copy of their records", " 5c1f09a27be4d310");
     discard->add_option("ID", asked->ids, "The tails, as 'moldau storage tails list' names them")->required();
 }
 
@@ -109,10 +110,12 @@ void define_repair(CLI::App& storage, Plan& plan) {
         ->type_name("FILE")
         ->option_text(" ");
     command
-        .add_option("--partition", asked->partitions, "Check only this partition, such as orders-0; may be repeated")
+        .add_option("--partition", asked->partitions,
+                    "Check and repair only this partition, such as orders-0; may be repeated")
         ->allow_extra_args(false);
     command.add_flag("--ignore-replicas", asked->ignores_replicas,
-                     "Discard damaged records even if the partition has other replicas");
+                     "Discard damaged records instead of recovering them from other replicas; use it only if those are "
+                     "lost or damaged too");
     command.add_flag("--execute", asked->executes, "Make the repair; without it, only the plan is shown");
     command.footer(
         "It reads all records, and lists the offsets that would be lost. All other records keep their offsets.\n"
@@ -160,7 +163,7 @@ void define_storage(CLI::App& root, Plan& plan) {
         "restored: no node would be left to catch up with.");
     define_declaration(
         storage, plan, StorageDeclare::Statement::skip_recovery, "skip-recovery",
-        "Let a controller vote although it has lost data and not recovered",
+        "Let a controller that has lost its data vote without recovering first; committed metadata may be lost",
         "A controller with an empty or restored volume waits for all other voters. Use this command only if one\n"
         "of them will never return, or if most voters have lost their data. Then restart the node. Metadata that was\n"
         "only on the missing or lost volumes is lost.");

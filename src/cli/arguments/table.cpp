@@ -17,7 +17,8 @@ void define_tables(CLI::App& root, Plan& plan) {
         "  moldau topic alter orders --add moldau.table.mode=schema\n  moldau table list");
     list.callback([&plan] { plan.command = TableCommand(); });
 
-    CLI::App& describe = *group.add_subcommand("describe", "Show a topic's table, and why it does not advance");
+    CLI::App& describe =
+        *group.add_subcommand("describe", "Show a topic's Iceberg table and, if writing to it is stuck, the reason");
     const auto topic = std::make_shared<std::string>();
     describe.add_option("TOPIC", *topic, "The table's topic")->required()->option_text(" ");
     add_connect_options(describe, plan);
@@ -31,8 +32,8 @@ void define_tables(CLI::App& root, Plan& plan) {
     flush.footer("You need the AlterConfigs permission on the topic.\n\nExamples:\n  moldau table flush orders");
     flush.callback([topic, &plan] { plan.command = TableCommand{*topic, TableCommand::Action::flush}; });
 
-    CLI::App& resume =
-        *group.add_subcommand("resume", "Let a restored topic continue writing the original topic's table");
+    CLI::App& resume = *group.add_subcommand(
+        "resume", "Let a topic that was restored from a backup continue writing the original topic's Iceberg table");
     resume.add_option("TOPIC", *topic, "The restored topic")->required()->option_text(" ");
     const auto offsets = std::make_shared<std::string>();
     resume

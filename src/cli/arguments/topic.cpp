@@ -49,7 +49,7 @@ void define_list(CLI::App& topic, Plan& plan) {
 
 void define_describe(CLI::App& topic, Plan& plan) {
     auto asked = std::make_shared<TopicDescribe>();
-    CLI::App& command = *topic.add_subcommand("describe", "Show partitions, replicas and changed configurations");
+    CLI::App& command = *topic.add_subcommand("describe", "Show partitions, replicas and non-default configurations");
     add_topics(command, "NAME,--topic", asked->names, parse_topics, "Names of the topics (default: all)");
     add_exclude_internal(command, asked->exclude_internal);
     ReplicationFilters& only = asked->only;
@@ -77,7 +77,7 @@ void define_alter(CLI::App& topic, Plan& plan) {
     command
         .add_option_function<std::int32_t>(
             "-p,--partitions", [asked](std::int32_t count) { asked->partitions = count; },
-            "The new number of partitions")
+            "The new total number of partitions; it cannot be lowered")
         ->check(whole_number(1));
     add_changes(command, asked->add, asked->remove);
     command.add_flag("--dry-run", asked->dry_run, "Check only, change nothing");
@@ -114,11 +114,12 @@ void define_delete(CLI::App& topic, Plan& plan) {
     CLI::App& command = *topic.add_subcommand("delete", "Delete topics with all their records");
     add_topics(command, "NAME,--topic", asked->names, parse_topics, "Names of the topics")->required();
     command.add_flag("--if-exists", asked->if_exists, "Do not fail if a topic does not exist");
+    command.add_flag("--internal", asked->internal,
+                     "Allow the names and patterns to match internal topics. Deleting __consumer_offsets loses the "
+                     "committed offsets of all groups");
     command.add_flag(
-        "--internal", asked->internal,
-        "Also delete internal topics. Deleting __consumer_offsets loses the committed offsets of all groups");
-    command.add_flag("--accept-loss", asked->accepts_loss,
-                     "Do not wait until a topic's Iceberg table has all its records");
+        "--accept-loss", asked->accepts_loss,
+        "Delete a topic even if some of its records are not in its Iceberg table yet; those records are lost");
     command.add_flag("--dry-run", asked->dry_run, "List the topics, delete nothing");
     add_connect_options(command, plan);
     command.footer(

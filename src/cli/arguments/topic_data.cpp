@@ -118,7 +118,8 @@ void add_trim_targets(CLI::App& command, TrimTarget& target) {
 
 void define_trim(CLI::App& topic, Plan& plan) {
     auto asked = std::make_shared<TopicTrim>();
-    CLI::App& command = *topic.add_subcommand("trim", "Delete the oldest records of partitions, or preview that");
+    CLI::App& command = *topic.add_subcommand(
+        "trim", "Delete the oldest records of partitions; without --execute they are only counted");
     add_topics(command, "TOPIC,--topic", asked->filters, parse_partition_filters, "The topics");
     add_trim_targets(command, asked->target);
     auto* execute =

@@ -162,7 +162,7 @@ void define_txn_abort(CLI::App& txn, Plan& plan) {
 void define_txn_fence(CLI::App& txn, Plan& plan) {
     auto asked = std::make_shared<TransactionFence>();
     CLI::App& command = *txn.add_subcommand(
-        "force-terminate", "Abort the open transactions of transactional ids, and stop their producers");
+        "force-terminate", "Abort the open transactions of transactional ids, and fence their producers");
     add_transactional_ids(command, asked->ids)->required();
     add_connect_options(command, plan);
     command.footer(
