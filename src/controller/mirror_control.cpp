@@ -246,7 +246,9 @@ ApiError copy_topic_again(const metadata::Image& image, const metadata::ConfigVi
     metadata::ConfigMap settings = image.configs_of({metadata::ResourceType::topic, name});
     const MirrorTopic mirrored = metadata::mirror_topic_of(settings);
     if (changes.size() != 1 || mirrored.state != MirrorState::mirroring || !mirrored.source_epoch)
-        return broken_mirror_rule("Only a topic that copies its source can be copied again.");
+        return broken_mirror_rule(
+            "A topic can be copied again from its source only in the state 'mirroring', after "
+            "the mirror has checked the source, and with no other config change in the request.");
     settings.erase(std::string(mirror_keys::first_own_epoch));
     settings.erase(std::string(mirror_keys::current_at));
     // A round that still sees the former topic may raise a group to its log start.

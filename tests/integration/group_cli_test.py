@@ -261,7 +261,8 @@ class GroupCommandLine(unittest.TestCase):
             under_test.kill()
             _, complaints = interrupted(ours)
             self.assertEqual(ours.returncode, 3, complaints)
-            self.assertIn("the last records that were printed are not committed, and may be read again: ", complaints)
+            self.assertIn("the offsets of the last printed records are not committed, so the records may be read "
+                          "again: ", complaints)
 
 
 if __name__ == "__main__":

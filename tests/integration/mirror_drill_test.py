@@ -344,7 +344,7 @@ class LeftBehindTest(Drill):
         self.b.run("mirror", "failover", "dr", "--execute")
         self.a.run("topic", "delete", "t")
         self.a.run("topic", "create", "t")
-        self.assertIn("'t' stays writable", self.b.attempt("mirror", "attach", "dr", "--execute").stderr)
+        self.assertIn("'t' will stay writable", self.b.attempt("mirror", "attach", "dr", "--execute").stderr)
         self.assertIn("'t'", self.b.rejects("mirror", "restore", "dr", "--execute"))
         self.assertIn("another topic", self.differences(self.b, "dr"))
 
@@ -505,7 +505,7 @@ class TailsTest(Drill):
         self.start_with_copy()
         self.save_tail(["drilled"])
         self.b.run("topic", "create", "short", "--config", "retention.ms=1")
-        self.assertIn("tails are kept", self.b.rejects("mirror", "tails", "--to", "short", "--discard", "--execute"))
+        self.assertIn("were not deleted", self.b.rejects("mirror", "tails", "--to", "short", "--discard", "--execute"))
 
     def test_tails_of_recreated_topic_are_not_taken_for_replicas(self):
         self.start_with_copy()
@@ -541,7 +541,7 @@ class TailsTest(Drill):
         self.assertEqual([tail[key] for key in ("first", "files", "records", "uncommitted")], [10, 2, 4, 2])
         self.assertEqual(self.b.read("rescued"), [])
         into_itself = ("mirror", "tails", "--to", "t", "--discard", "--execute")
-        self.assertIn("records of a failover drill", self.b.rejects(*into_itself))
+        self.assertIn("come from a failover test", self.b.rejects(*into_itself))
         self.assertIn("read-only", self.b.rejects(*into_itself, "--since", "1h"))
         self.b.run("mirror", "tails", "--to", "rescued", "--discard", "--execute")
         self.assertEqual(self.b.read("rescued"), ["first-plain", "first-committed", "second-plain", "second-committed"])

@@ -63,7 +63,7 @@ class RepairTest(unittest.TestCase):
             (self.node.data / name).unlink()
         path, position = repairs.find_markers(self.replica)[2]
         repairs.overwrite(path, position + 62, 4)
-        self.assertIn("is therefore aborted", repairs.repair(self.properties).stdout)
+        self.assertIn("will count as aborted", repairs.repair(self.properties).stdout)
 
     def test_missing_and_shortened_segments(self):
         self.fill()

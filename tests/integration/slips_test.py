@@ -118,7 +118,7 @@ class StumbleTest(NodeTest):
 
     def test_more_partitions_warn_that_keys_move(self):
         self.site.run("topic", "create", "t")
-        self.assertIn("keys move", self.site.attempt("topic", "alter", "t", "--partitions", 2).stderr)
+        self.assertIn("keys will map", self.site.attempt("topic", "alter", "t", "--partitions", 2).stderr)
 
     def test_hints_name_commands_that_work(self):
         self.site.run("topic", "create", "NAME")

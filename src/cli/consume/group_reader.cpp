@@ -177,7 +177,8 @@ Task<Outcome<>> GroupReader::commit() {
     Outcome<> done = co_await membership_.commit(std::move(offsets));
     if (!done) {
         done.error().message = fmt::format(
-            "the last records that were printed are not committed, and may be read again: {}", done.error().message);
+            "the offsets of the last printed records are not committed, so the records may be read again: {}",
+            done.error().message);
         co_return done;
     }
     for (const auto& [index, offset] : positions) committed_[index] = offset;

@@ -175,7 +175,8 @@ void print_redriven(const Context& context, const GroupRedrive& asked,
     if (context.json()) return context.print(json.end_array().take() + "\n");
     if (table.empty()) return context.note("Group '{}' has no new dead letters.", asked.group);
     context.print(table.text());
-    if (!asked.execute) context.note("Nothing was sent. --execute sends these records back.");
+    if (!asked.execute)
+        context.note("Nothing was sent; add --execute to send these records back to their original topics.");
 }
 
 }  // namespace

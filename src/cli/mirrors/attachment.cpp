@@ -104,8 +104,9 @@ runtime::Task<void> show_attachment(const Context& context, const MirrorCommand&
                                     const std::vector<std::string>& topics, const MirrorOverview& overview,
                                     Json& json) {
     const bool removes_records = asked.verb == MirrorCommand::Verb::rejoin;
-    context.note("These topics become read-only here, in cluster {}, so their producers must use the other cluster.",
-                 context.session.cluster().id);
+    context.note(
+        "These topics will become read-only here, in cluster {}, so their producers must use the other cluster.",
+        context.session.cluster().id);
     Outcome<AttachmentPreview> preview = co_await preview_attachment(context.session, asked.name, changes);
     if (!preview) {
         context.note(
@@ -123,9 +124,9 @@ runtime::Task<void> show_attachment(const Context& context, const MirrorCommand&
     print_changes(context, *preview, removes_records, json);
     if (removes_records && !preview->own_records.empty())
         context.note(
-            "The brokers save the records that only this cluster has, and then remove them from the topics; see "
-            "'moldau mirror tails --help'. If clients still use this cluster, you are running the command against the "
-            "wrong cluster.");
+            "The brokers will save in files the records that only this cluster has, and then remove them from the "
+            "topics; see 'moldau mirror tails --help'. If clients still use this cluster, you are running the "
+            "command against the wrong cluster.");
     if (std::ranges::count(preview->others, "", &AttachmentPreview::Other::topic) > 0)
         context.note("The commands below do not restore ACLs. Save them first with 'moldau export'.");
     const auto is_attached = [&overview](const std::string& name) {
@@ -141,8 +142,8 @@ runtime::Task<void> show_attachment(const Context& context, const MirrorCommand&
     constexpr std::size_t max_shown_commands = 20;
     const std::size_t shown = asked.executes ? commands.size() : std::min(commands.size(), max_shown_commands);
     context.note(
-        "These commands make the topics writable again, with their settings and offsets. They do not restore records "
-        "that {} has removed meanwhile, and they do not remove records that were copied.",
+        "To undo this change later, these commands make the topics writable again, with their settings and offsets. "
+        "They do not restore records that {} has removed meanwhile, and they do not remove records that were copied.",
         removes_records ? "this command or the source's retention" : "the source's retention");
     for (const std::string& command : std::span(commands).first(shown)) context.note("  {}", command);
     if (shown < commands.size())

@@ -94,7 +94,7 @@ MirrorTask save_mirror(const Context& context, const MirrorCommand& asked, const
     print_source(context, asked, source);
     warn_of_excluded_retention(context, changes);
     if (!asked.executes) {
-        context.note("Nothing was changed; --execute saves the mirror.");
+        context.note("Nothing was changed; add --execute to save the mirror.");
         co_return Outcome<>();
     }
     CLI_CO_CHECK(co_await await_first_round(context, asked, changes));
@@ -116,7 +116,7 @@ MirrorTask delete_mirror(const Context& context, const MirrorCommand& asked, con
     if (asked.executes) {
         context.note("Mirror '{}' is deleted. Its topics remain.", asked.name);
     } else {
-        context.note("Nothing was changed; --execute deletes the mirror. Its topics remain.");
+        context.note("Nothing was changed; add --execute to delete the mirror. Its topics will remain.");
     }
     co_return Outcome<>();
 }

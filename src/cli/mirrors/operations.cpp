@@ -154,7 +154,7 @@ class MirrorRun {
         CLI_CO_TRY(checked, co_await check_definition(context_, asked_, overview_));
         definition_ = std::move(checked.first);
         if (!overview_.mirrors.contains(asked_.name))
-            context_.note("Mirror '{}' is new, and gets cluster {} as its source.", asked_.name,
+            context_.note("Mirror '{}' will be created with cluster {} as its source.", asked_.name,
                           checked.second.cluster_id);
         co_return std::move(checked.second);
     }
@@ -166,7 +166,7 @@ class MirrorRun {
             for (const auto& [name, topic] : source.topics) {
                 if (topic.is_attachable) candidates.push_back(name);
                 if (!topic.is_attachable && asked_.topics.empty() && topic.note == name_of(MirrorState::promoted))
-                    context_.note("moldau: topic '{}' stays writable here, because the source has created it again",
+                    context_.note("moldau: topic '{}' will stay writable here, because the source has created it again",
                                   name);
             }
         } else {
@@ -223,8 +223,8 @@ class MirrorRun {
         if (!context_.json()) context_.print(table.text());
         if (asked_.verb == MirrorVerb::failover)
             context_.note(
-                "Records that the source accepted after its last response to the mirror are not copied, and open "
-                "transactions are aborted.");
+                "Records that the source accepted after its last response to the mirror will not be copied, and "
+                "open transactions will be aborted.");
         if (has_frozen)
             context_.note(
                 "The switch that has frozen topics here may have made them writable in the other cluster. Keep clients "
@@ -248,12 +248,13 @@ class MirrorRun {
             table.empty()
                 ? "No partition has diverged.\n"
                 : table.text() +
-                      "\nThe brokers save these records before they remove them; see 'moldau mirror tails --help'.\n";
+                      "\nThe brokers will save these records in files, and then remove them from the topics; see "
+                      "'moldau mirror tails --help'.\n";
         for (const OffsetInTail& each : groups) {
             text += visible(
                 each.has_members
                     ? fmt::format("Group '{}' reads these partitions, and must stop first.\n", each.group)
-                    : fmt::format("Group '{}' is reset to the offset at which the logs diverge.\n", each.group));
+                    : fmt::format("Group '{}' will be reset to the offset at which the logs diverge.\n", each.group));
             json_.begin_object().field("group", each.group).field("has_members", each.has_members).end_object();
         }
         json_.end_array();
@@ -271,8 +272,8 @@ class MirrorRun {
             if (leader == nullptr || leader->remote_bytes == 0 || leader->local_start <= tail.first) continue;
             has_remote = true;
             context_.note(
-                "moldau: the offsets {0} to {1} of {2} are only in remote storage, and are NOT saved. To keep them: "
-                "moldau consume {3} --partition {4} --offset {0} --exit-at-end --json",
+                "moldau: the offsets {0} to {1} of {2} are only in remote storage, and will be removed WITHOUT "
+                "being saved. To keep them: moldau consume {3} --partition {4} --offset {0} --exit-at-end --json",
                 tail.first, leader->local_start - 1, to_text(name), name.topic, name.partition);
         }
         const bool is_rejoin = asked_.verb == MirrorVerb::rejoin;
@@ -287,10 +288,10 @@ class MirrorRun {
         for (const OffsetInTail& each : saved)
             for (const auto& [name, offset] : each.present) rows += offset_row(each.group, name, offset);
         context_.note(
-            "{}These offsets are removed with their topics, and then set again. If this command does not end with "
-            "'Done', save these rows as offsets.csv and repeat the command. Once 'moldau mirror verify' passes, run "
-            "this for each group that the mirror does not copy: moldau group reset-offsets GROUP --from-file "
-            "offsets.csv --execute",
+            "{}These group offsets will be removed with their topics, and then set again. If this command does not "
+            "end with 'Done', save these rows as offsets.csv and repeat the command. Once 'moldau mirror verify' "
+            "passes, run this for each group that the mirror does not copy: moldau group reset-offsets GROUP "
+            "--from-file offsets.csv --execute",
             rows);
     }
 
@@ -319,8 +320,8 @@ class MirrorRun {
         CLI_CO_TRY(groups, co_await promote_copies(operation_));
         for (const std::string& group : groups)
             context_.note(
-                "moldau: group '{}' still has members at the source. Records that they commit from now on will be read "
-                "again here",
+                "moldau: group '{}' still has members at the source. Offsets that they commit from now on are not "
+                "copied, so the group will read those records again here",
                 group);
         co_return co_await check_nothing_is_left();
     }
@@ -412,12 +413,12 @@ class MirrorRun {
         CLI_CO_TRY(name, co_await find_mirror_back(source));
         const MirrorOperation back{source, name, operation_.topics, operation_.deadline, operation_.on_waiting};
         if (asked_.cancels) {
-            context_.note("The source's frozen topics become writable again, unless they are promoted here.");
+            context_.note("The source's frozen topics will become writable again, unless they are promoted here.");
             if (asked_.executes) CLI_CO_CHECK(co_await cancel_switch(operation_, back));
             co_return Outcome<>();
         }
         CLI_CO_CHECK(co_await check_mirror(source, name, {}));
-        context_.note("The source's topics become copies in its mirror '{}'.", name);
+        context_.note("The source's topics will become read-only copies in its mirror '{}'.", name);
         if (!asked_.executes) co_return Outcome<>();
         if (Outcome<> switched = co_await switch_roles(operation_, back); !switched) {
             switched.error().message += "\n" + co_await end_freeze(back);

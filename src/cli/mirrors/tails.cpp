@@ -30,7 +30,8 @@ Outcome<> keep_selected_tails(const MirrorCommand& asked, ClusterTails& tails) {
                   [&topics](const auto& each) { return std::ranges::count(topics, each.first.topic) == 0; });
     if (asked.target.empty() || topics.size() < 2 || !asked.topics.empty()) return {};
     return failed(FailureKind::invalid,
-                  fmt::format("{} topics have tails; use --topics to choose those whose records go to '{}'",
+                  fmt::format("{} topics have saved tails (records removed by truncation); use --topics to choose "
+                              "those whose records go to '{}'",
                               topics.size(), asked.target));
 }
 
@@ -78,7 +79,8 @@ MirrorTask check_repeats(const Context& context, const MirrorCommand& asked, con
         CLI_CO_TRY(fetched, co_await fetch_once(context.session, {name, first, 1, false, 0}));
         if (!fetched.partitions.empty()) continue;
         const std::string doubt = fmt::format(
-            "{} no longer has offset {}, so it is unknown whether its consumers have had the first records of the tail",
+            "{} no longer has offset {}, so it is unknown whether its consumers have already read the first of the "
+            "saved records",
             to_text(name), first);
         if (asked.executes && !asked.accepts_repeats && asked.target == name.topic)
             co_return failed(
@@ -102,8 +104,9 @@ Outcome<> check_one_restore(const ClusterTails& tails) {
     if (times.empty() || (!has_several && *times.rbegin() - *times.begin() <= longest_restore_ms)) return {};
     return failed(
         FailureKind::other,
-        fmt::format("the tails were saved between {} and {}, so some may hold the records of a failover drill. Send "
-                    "them to another topic with --to and inspect them there, then choose the tails with --since",
+        fmt::format("the truncated records (tails) were saved at different times between {} and {}, so some may "
+                    "come from a failover test. Send them to another topic with --to and inspect them there. Then "
+                    "repeat this command with --since TIME, which skips the tails saved before TIME",
                     utc(*times.begin()), utc(*times.rbegin())));
 }
 
@@ -122,8 +125,8 @@ runtime::Task<Outcome<std::vector<std::string>>> find_last_copies(const Context&
     for (const auto& [name, count] : counts) {
         if (count.common > 0)
             reasons.push_back(
-                fmt::format("omitted {} of {}, because the partition has or had records with the same offsets and "
-                            "leader epochs. If the topic was recreated since, use 'moldau storage tails export'",
+                fmt::format("not producing {} of {}, because the partition has or had records with the same offsets "
+                            "and leader epochs. If the topic was recreated since, use 'moldau storage tails export'",
                             counted(count.common, "record"), to_text(name)));
         if (expires && count.oldest && now - *count.oldest > retention_ms)
             reasons.push_back(
@@ -146,8 +149,9 @@ MirrorTask handle_saved_tails(const Context& context, const MirrorCommand& asked
     CLI_CO_TRY(tails, co_await fetch_saved_tails(context.session));
     if (std::ranges::any_of(tails.partitions, [](const auto& each) { return each.first.topic == schemas_topic; }))
         context.note(
-            "moldau: {} has a saved tail, so some schemas were lost, and their ids may mean other schemas now. Saved "
-            "records that use these ids would decode wrongly; look at them in another topic first",
+            "moldau: {} has a saved tail (records removed by truncation), so some schemas were lost, and their ids "
+            "may mean other schemas now. Saved records that use these ids would decode wrongly; look at them in "
+            "another topic first",
             schemas_topic);
     if (asked.since) {
         const Timestamp since = resolve_and_print(context, *asked.since);
@@ -186,7 +190,8 @@ MirrorTask handle_saved_tails(const Context& context, const MirrorCommand& asked
     if (asked.discards && asked.executes) {
         if (!last_copies.empty())
             co_return failed(FailureKind::other,
-                             "the tails are kept for that reason; --discard without --to deletes them");
+                             "the saved tails were not deleted, because they may be the only copy of the records "
+                             "named above; --discard without --to deletes them anyway");
         // Produced records are recognized only as long as all tails of their partition exist.
         if (!counts.empty())
             context.note("All records are produced. If discarding the tails fails, repeat the command without --to.");
@@ -196,7 +201,9 @@ MirrorTask handle_saved_tails(const Context& context, const MirrorCommand& asked
     if (!asked.executes) {
         context.note("Nothing was changed; add --execute to do it.");
     } else {
-        context.note("{}", asked.discards ? "Done." : "Done. The tails remain; --discard removes them.");
+        context.note("{}", asked.discards
+                               ? "Done."
+                               : "Done. The files with the saved records remain; --discard without --to deletes them.");
     }
     co_return Outcome<>();
 }

@@ -76,7 +76,8 @@ Task<Outcome<DirectoryPlan>> fetch_directory_plan(Session& session, const Direct
     std::erase_if(plan.leaving, [&plan](const TopicPartition& name) { return plan.replicas.contains(name); });
     if (target->is_cordoned && !plan.replicas.empty())
         co_return failed(FailureKind::other,
-                         fmt::format("cordoned.log.dirs of broker {} names {}", asked.broker, plan.target));
+                         fmt::format("cordoned.log.dirs of broker {} names {}, so no replica can move there",
+                                     asked.broker, plan.target));
     co_return plan;
 }
 

@@ -126,9 +126,9 @@ MoveTask run_move_command(const Context& context, const ClusterBalance& asked) {
     if (!raised) co_return std::unexpected(raised.error());
     std::vector<std::string> names;
     for (const ConfigEntity& entity : *raised) names.push_back(name_of(entity));
-    const std::string effects =
-        names.empty() ? ""
-                      : fmt::format("After the moves, {} becomes 2 for {}.", min_insync_key, fmt::join(names, ", "));
+    const std::string effects = names.empty() ? ""
+                                              : fmt::format("After the moves, {} will be set to 2 for {}.",
+                                                            min_insync_key, fmt::join(names, ", "));
     show_plan(context, cluster, moves, asked.options, effects);
     note_limits(context, cluster.layout, goals);
     if (!asked.options.execute) co_return Outcome<>();
@@ -163,8 +163,8 @@ MoveTask run_move_command(const Context& context, const ClusterDecommission& ask
     for (bool is_first = true;; is_first = false) {
         CLI_CO_TRY(moves, make_plan(cluster.layout, goals));
         show_plan(context, cluster, moves, asked.options,
-                  is_first ? "A leaving broker is cordoned if it is running, so that it gets no new replicas, and "
-                             "unregistered if it is stopped."
+                  is_first ? "A leaving broker that is running will be cordoned, so that it gets no new replicas. "
+                             "One that is stopped will be unregistered after the moves."
                            : "");
         if (!asked.options.execute) co_return Outcome<>();
         if (is_first) CLI_CO_CHECK(co_await cordon(context.session, cluster.layout, asked.brokers));

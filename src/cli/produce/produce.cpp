@@ -111,7 +111,7 @@ CommandTask produce_plainly(const Context& context, const Produce& asked, std::v
     }
     // An interrupt ends the input; the whole lines that were read are delivered.
     Terminal& terminal = context.world.terminal;
-    const auto tell_of_interrupt = interrupt_notice(terminal, "the records that were already read are still delivered");
+    const auto tell_of_interrupt = interrupt_notice(terminal, "the records that were already read will still be sent");
     context.world.on_interrupt(tell_of_interrupt);
     Progress progress(context.world.shard, terminal, "Sent", shows_progress(terminal));
     Producer producer(context.session, options_of(asked), batches, std::bind_front(&Progress::add, &progress));
@@ -138,7 +138,7 @@ void report_uncommitted(const Context& context, const Transactions& transactions
     if (transactions.is_in_doubt()) {
         context.note("moldau: the last transaction may have been committed: 'moldau txn describe {}' shows it", id);
     } else if (transactions.abort_failure()) {
-        context.note("moldau: the cluster aborts the open transaction after its timeout: {}",
+        context.note("moldau: the cluster will abort the open transaction after its timeout: {}",
                      transactions.abort_failure()->message);
     } else if (transactions.open_records() > 0) {
         context.note("moldau: the open transaction was aborted");
@@ -159,7 +159,7 @@ CommandTask produce_in_transactions(const Context& context, const Produce& asked
     if (const Outcome<> begun = co_await id.begin(); !begun) co_return context.report(begun.error());
 
     Terminal& terminal = context.world.terminal;
-    const auto tell_of_interrupt = interrupt_notice(terminal, "the open transaction is aborted");
+    const auto tell_of_interrupt = interrupt_notice(terminal, "the open transaction will be aborted");
     Progress progress(context.world.shard, terminal, "Sent", shows_progress(terminal));
     AccumulatorOptions batches = batches_of(asked);
     batches.producer = id.producer();

@@ -108,8 +108,10 @@ runtime::Task<Outcome<>> forget_cluster(const Context& context, const RemoteComm
         losses.push_back(fmt::format("{} records that no other cluster's newest backup has, such as '{}'",
                                      counted(last_copies.size(), "topic has", "topics have"), last_copies.front()));
     if (with_deleted_records > 0)
-        context.note("moldau: records that retention or a trim had deleted from {} can then no longer be restored",
-                     counted(with_deleted_records, "topic"));
+        context.note(
+            "moldau: records that retention or a trim had deleted from {} will no longer be restorable "
+            "once these objects are removed",
+            counted(with_deleted_records, "topic"));
     const bool is_allowed = losses.empty() || asked.accepts_loss;
     if (asked.executes && is_allowed)
         if (const Result<> done = co_await beside([&] { return backup::forget(*asked.store, *plan); }); !done)
@@ -117,8 +119,9 @@ runtime::Task<Outcome<>> forget_cluster(const Context& context, const RemoteComm
     print_forgetting(context, *plan, losses, asked.executes && is_allowed);
     for (const std::string& loss : losses) context.note("moldau: {}", loss);
     if (!is_allowed)
-        co_return failed(FailureKind::other, "nothing is removed; --accept-loss removes the objects anyway");
-    context.note("{}", asked.executes ? "Done." : "Nothing is changed; --execute removes these objects for good.");
+        co_return failed(FailureKind::other, "nothing was removed; --accept-loss removes the objects anyway");
+    context.note("{}",
+                 asked.executes ? "Done." : "Nothing was changed; add --execute to remove these objects for good.");
     co_return Outcome<>();
 }
 

@@ -41,7 +41,7 @@ std::string omissions_text(const RestorePlan& plan) {
         table.add({visible(each.topic), each.id.to_string(), each.partition ? std::to_string(*each.partition) : "-",
                    each.offsets ? range_text(*each.offsets) : "-", visible(each.reason)});
     const std::size_t more = omissions.size() - std::min(omissions.size(), max_shown_restore_lines);
-    return fmt::format("\nIn the store, but not restored:\n\n{}{}", table.text(),
+    return fmt::format("\nIn the store, but not part of this restore:\n\n{}{}", table.text(),
                        more == 0 ? "" : fmt::format("and {} more; -o json lists all\n", more));
 }
 

@@ -17,8 +17,8 @@ std::string report_of(const Readiness& readiness, const std::string& config) {
     if (readiness.steps.empty())
         return text + fmt::format("\nThis version can start on this data: moldau broker --config {}\n", config);
     text += readiness.has_only_offline_partitions
-                ? "\nThis version starts without these partitions. Damaged ones are copied from replicas that are in "
-                  "sync. Without such a replica, run 'moldau storage repair':\n"
+                ? "\nThis version would start without these partitions. Damaged ones would be copied from replicas "
+                  "that are in sync. Without such a replica, run 'moldau storage repair':\n"
                 : "\nThis version cannot start on this data yet. Do this first:\n";
     for (std::size_t i = 0; i < readiness.steps.size(); ++i) {
         text += fmt::format("{}. {}\n", i + 1, readiness.steps[i].reason);

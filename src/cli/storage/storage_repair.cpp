@@ -144,14 +144,14 @@ class NodeRepair {
                 for (const storage::LostEnd& end : each.lost_ends)
                     if (!end.commits)
                         notes_.push_back(
-                            fmt::format("{} has lost the outcome of a transaction, which is therefore aborted: readers "
-                                        "of committed "
-                                        "records also skip those of producer {} from offset {} to {}.",
+                            fmt::format("{} has lost the outcome of a transaction, so after the repair it will "
+                                        "count as aborted: read_committed consumers will also skip the records of "
+                                        "producer {} from offset {} to {}.",
                                         label, end.producer_id, end.first_offset, each.first - 1));
         if (damage.is_incomplete)
             notes_.push_back(fmt::format(
-                "{} is marked as incomplete. If the cause was a damaged journal, it may lose up to a minute of "
-                "records from offset {} on.",
+                "{} was found marked as incomplete. If the cause was a damaged journal, it may lose up to a minute "
+                "of records from offset {} on.",
                 label, damage.end));
         if (damage.has_transactions)
             notes_.push_back(fmt::format(

@@ -54,8 +54,8 @@ CommandTask run_command(const Context& context, const TopicAlter& asked) {
     }
     if (has_grown && !context.is_kafka_tool())
         context.note(
-            "moldau: with more partitions, most keys move to another one. Old records stay where they are, so "
-            "consumers may see a key's records out of order");
+            "moldau: with more partitions, most keys will map to another partition. Old records stay where they "
+            "are, so consumers may see a key's records out of order");
     if (!is_one) json.end_array();
     if (context.json() && !json.text().empty()) context.print(json.take() + "\n");
     co_return code;

@@ -139,7 +139,8 @@ CommandTask run_command(const Context& context, const TopicTrim& asked) {
         if (step.records() > 0) new_starts[step.partition] = step.new_start;
     for (const auto& [topic, count] : co_await count_trimmed_rows(context.session, new_starts))
         context.note(
-            "moldau: warning: the table of topic '{}' lacks up to {} of these records, and skips them after the trim",
+            "moldau: warning: the table of topic '{}' lacks up to {} of these records, and will never get them "
+            "after the trim",
             topic, count);
     if (asked.execute) {
         const auto failures = co_await delete_records(context.session, std::move(new_starts), outage);

@@ -240,8 +240,8 @@ Outcome<> check_no_loss(const MirrorOperation& operation, const std::vector<Mirr
         text += fmt::format("\n  and {} more; see 'moldau mirror verify'", count - max_named_differences);
     return failed(
         FailureKind::other,
-        fmt::format("the clusters differ:{}\nRemove the causes, name the other topics with --topics, or accept "
-                    "the loss with --accept-loss",
+        fmt::format("the clusters differ:{}\nRemove the causes, select only the unaffected topics with --topics, or "
+                    "accept the loss with --accept-loss",
                     text));
 }
 

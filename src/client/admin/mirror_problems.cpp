@@ -45,7 +45,9 @@ void add_copy_problems(const MirrorOverview& overview, const std::string& mirror
                             .partitions = copies.partitions});
     };
     report(diverged, "mirror-diverged", "have diverged",
-           fmt::format("'moldau mirror restore {}' shows the records that it would save and remove.", mirror));
+           fmt::format("'moldau mirror restore {}' shows the records that it would save in files and remove from "
+                       "the topics.",
+                       mirror));
     report(stopped, "mirror-stopped", "have stopped",
            "They keep their records, and continue once the cause is removed. If you cannot remove it, fail over, or "
            "delete the topics here.");
@@ -85,9 +87,9 @@ std::vector<Problem> find_mirror_problems(const MirrorOverview& overview) {
         if (const auto frozen = std::ranges::find_if(overview.topics, is_frozen); frozen != overview.topics.end())
             problems.push_back(
                 {.kind = "mirror-frozen",
-                 .message =
-                     fmt::format("A switch has frozen {}, such as '{}'. Nobody can write to a frozen topic.",
-                                 counted(std::ranges::count_if(overview.topics, is_frozen), "topic"), frozen->first),
+                 .message = fmt::format(
+                     "'moldau mirror switch' has frozen {}, such as '{}'. Nobody can write to a frozen topic.",
+                     counted(std::ranges::count_if(overview.topics, is_frozen), "topic"), frozen->first),
                  .remedy = "Repeat 'moldau mirror switch' on the other cluster, or cancel it with --cancel. If that "
                            "cluster is lost, run 'moldau mirror failover' here."});
     }

@@ -116,7 +116,7 @@ Task<Outcome<>> check_one_writer(const MirrorOperation& operation, const MirrorO
             co_return failed(
                 FailureKind::other,
                 fmt::format("topic '{}' is writable in both clusters. Run 'moldau mirror attach' and 'moldau mirror "
-                            "restore' first: here after a drill, or at the source after a real failover",
+                            "restore' first: here after a failover test, or at the source after a real failover",
                             name));
     co_return Outcome<>();
 }

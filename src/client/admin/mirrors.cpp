@@ -268,7 +268,8 @@ Task<Outcome<SourceInfo>> fetch_source_ends(Session& session, std::string mirror
 
 Task<Outcome<MirrorInfo>> synchronize_mirror(Session& session, std::string mirror, MirrorAction action) {
     CLI_CO_TRY(answer, co_await ask_any_about_mirrors(session, mirrors_request(action, mirror)));
-    if (answer->mirrors.empty()) co_return failed(FailureKind::other, "the broker has not reported the round");
+    if (answer->mirrors.empty())
+        co_return failed(FailureKind::other, "the broker has not reported the result of synchronising the mirror");
     co_return mirror_info_of(answer->mirrors.front());
 }
 

@@ -173,7 +173,7 @@ class Search {
         if (!observing.empty() && state_.can_add_voters) {
             problems_.push_back(
                 {.kind = "controller-not-voter",
-                 .message = fmt::format("Running, but not a voter: {}. The cluster stops if it loses {}.",
+                 .message = fmt::format("Running, but not a voter: {}. The controller quorum stops if it loses {}.",
                                         named("controller", observing), fatal_loss(voters)),
                  .remedy = "Run 'moldau cluster quorum add-controller --config server.properties' on that node.",
                  .nodes = list_of(observing)});
@@ -186,7 +186,7 @@ class Search {
         if (voters == 2)
             problems_.push_back(
                 {.kind = "two-voters",
-                 .message = "The quorum has two voters and needs both. The cluster stops if it loses either.",
+                 .message = "The quorum has two voters and needs both. No controller is active if either fails.",
                  .remedy = fmt::format(
                      "Add a third controller with 'moldau cluster quorum add-controller'{}.",
                      state_.can_add_voters ? "" : ", after 'moldau cluster features upgrade kraft.version=1'")});

@@ -27,15 +27,15 @@ std::optional<Problem> tail_problem(NodeId broker,
                                    "them in files. Consumers no longer get them.",
                                    broker),
             .remedy =
-                "'moldau cluster tails' lists them, and can produce and discard them. On that broker, 'moldau storage "
-                "tails list' shows the files.",
+                "'moldau cluster tails' lists them, and can produce them to a topic (--to) or delete the files "
+                "(--discard). On that broker, 'moldau storage tails list' shows the files.",
             .nodes = {broker},
             .partitions = {partitions.begin(), partitions.end()}};
     if (std::string_view(report.log_dir) == storage::unsaved_tails_report)
         return Problem{
             .kind = "unsaved-tails",
-            .message = fmt::format("Replicas on broker {} have stopped following: they cannot save committed records "
-                                   "that their leaders lack.",
+            .message = fmt::format("Replicas on broker {} have stopped following. They must truncate committed "
+                                   "records that their leaders lack, but cannot copy these records to a file first.",
                                    broker),
             .remedy = "Free space on that broker; its log says how much. The replicas then continue by themselves.",
             .nodes = {broker},

@@ -89,12 +89,13 @@ Task<Outcome<>> check_table_release(Session& session, ConfigEntity entity, KeyVa
     const Outcome<std::int64_t> count = co_await count_old_lacking(session, entity.name, *age_ms);
     if (count && *count == 0) co_return Outcome<>();
     const std::string finding =
-        count ? fmt::format("lacks up to {} that retention or compaction may remove as soon as its mode is off",
-                            counted(*count, "record"))
-              : fmt::format(
-                    "may lack records that retention or compaction would remove with its mode off, and cannot be "
-                    "checked: {}",
-                    count.error().message);
+        count
+            ? fmt::format("lacks up to {} that retention or compaction may remove as soon as moldau.table.mode is off",
+                          counted(*count, "record"))
+            : fmt::format(
+                  "may lack records that retention or compaction would remove with moldau.table.mode=off, and "
+                  "cannot be checked: {}",
+                  count.error().message);
     co_return failed(FailureKind::other,
                      fmt::format("the table of topic '{0}' {1}. Let it catch up (see 'moldau table describe {0}'), or "
                                  "run 'moldau topic alter {0} --add {2}=off --accept-loss'",

@@ -337,7 +337,8 @@ class TailProduction {
 Task<Outcome<ClusterTails>> fetch_saved_tails(Session& session) {
     CLI_CO_CHECK(co_await session.refresh(std::vector<std::string>()));
     if (!session.offers(protocol::DescribeMirrorsRequest::api_key))
-        co_return failed(FailureKind::other, "the broker is Apache Kafka, which saves no tails");
+        co_return failed(FailureKind::other,
+                         "the broker is Apache Kafka, which does not save truncated records (tails)");
     CLI_CO_TRY(registered, co_await fetch_brokers(session));
     ClusterTails tails;
     for (const auto& [id, broker] : registered.by_id) {

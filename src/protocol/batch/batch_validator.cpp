@@ -317,7 +317,10 @@ std::expected<ValidatedBatch, AppendRefused> BatchValidator::check_and_assign(Mu
         const auto section = decompressor_.decompress(source, batch.records(), limit);
         if (!section) return std::unexpected(refused(batch_error::message_too_large, section.error().message));
         if (section->size() > limit)
-            return std::unexpected(refused(batch_error::message_too_large, "the record batch is too large to rebuild"));
+            return std::unexpected(
+                refused(batch_error::message_too_large,
+                        "the broker must re-encode the record batch, but it is too large uncompressed; lower the "
+                        "producer's batch.size, or set compression.type=producer on the topic"));
         valid.rebuilt_ = rebuild(batch, *section, options_for_rebuild(batch, valid, config, context), compressor_);
         decompressor_.release_excess();
         if (valid.rebuilt_.size() > config.max_message_bytes)

@@ -320,7 +320,7 @@ Result<> KeptJournal::restore_and_remove() {
     MOLDAU_TRY(summary, restore_logs(disk_, directory_, journal, logs));
     unrestored_ = std::move(summary.unrestored);
     if (!unrestored_->empty()) return {};
-    log::info("{}: all records that waited for room are restored from the journal", directory_);
+    log::info("{}: all records that waited for free disk space are restored from the journal", directory_);
     for (const std::string& name : names) MOLDAU_CHECK(disk_.remove(runtime::join_path(directory_, name)));
     return disk_.sync_directory(directory_);
 }

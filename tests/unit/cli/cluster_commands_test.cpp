@@ -202,7 +202,8 @@ TEST_F(ClusterCommandsTest, HealthAsksForVotersWhereKraftVersionAllowsThem) {
         return response;
     });
     output_of(ClusterHealth{}, OutputFormat::table, ExitCode::failed);
-    EXPECT_TRUE(shows("1. Running, but not a voter: controller 1. The cluster stops if it loses 2 of its 3 voters.\n"))
+    EXPECT_TRUE(shows(
+        "1. Running, but not a voter: controller 1. The controller quorum stops if it loses 2 of its 3 voters.\n"))
         << terminal.output;
 }
 

@@ -94,7 +94,7 @@ TEST_F(ProduceTest, SaysAtAnInterruptWhatItStillDoesAndHowToEndIt) {
         terminal.on_interrupt = [this, callback] {
             callback();
             EXPECT_TRUE(told(
-                "interrupted; the records that were already read are still delivered. Ctrl-C again ends at once\n"));
+                "interrupted; the records that were already read will still be sent. Ctrl-C again ends at once\n"));
             error = ErrorCode::none;
         };
     };

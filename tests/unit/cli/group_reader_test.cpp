@@ -270,7 +270,7 @@ TEST_F(GroupReaderTest, FailsWhereItsReaderIsGoneAndItCannotCommit) {
     commit_errors.assign(10'000, ErrorCode::coordinator_not_available);
     EXPECT_EQ(execute(asked), ExitCode::failed);
     EXPECT_TRUE(happened.ends_with("leave m-1;"));
-    EXPECT_TRUE(told("the last records that were printed are not committed")) << terminal.error;
+    EXPECT_TRUE(told("the offsets of the last printed records are not committed")) << terminal.error;
 }
 
 TEST_F(GroupReaderTest, CommitsBeforeItJoinsAgain) {
@@ -295,7 +295,8 @@ TEST_F(GroupReaderTest, ComesBackAsAnotherMemberWhenItWasPutOut) {
     EXPECT_EQ(execute(asked), ExitCode::ok);
     EXPECT_EQ(happened, "join m-1;commit 0:6;join m-2;commit 0:6;leave m-2;");
     EXPECT_TRUE(
-        told("the last records that were printed are not committed, and may be read again: partition 0 of topic 't': "))
+        told("the offsets of the last printed records are not committed, so the records may be read again: partition 0 "
+             "of topic 't': "))
         << terminal.error;
 }
 
@@ -304,10 +305,10 @@ TEST_F(GroupReaderTest, FailsWhereItCouldNotCommitAtItsEnd) {
     on_heartbeat = [this] { terminal.on_interrupt(); };
     EXPECT_EQ(execute(asked), ExitCode::failed);
     EXPECT_TRUE(happened.ends_with("leave m-1;"));
-    const std::size_t first =
-        terminal.error.find("moldau: the last records that were printed are not committed, and may be read again: ");
+    const std::size_t first = terminal.error.find(
+        "moldau: the offsets of the last printed records are not committed, so the records may be read again: ");
     ASSERT_NE(first, std::string::npos) << terminal.error;
-    EXPECT_EQ(terminal.error.find("the last records that were printed", first + 20), std::string::npos) << "told once";
+    EXPECT_EQ(terminal.error.find("the offsets of the last printed", first + 20), std::string::npos) << "told once";
 }
 
 TEST_F(GroupReaderTest, GoesOnWaitingWhereOthersHaveAllPartitions) {

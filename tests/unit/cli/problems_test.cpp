@@ -168,7 +168,7 @@ TEST_F(ProblemsTest, RunningControllerThatIsNoVoterIsTold) {
     const Problem problem = problems().front();
     EXPECT_EQ(problem.nodes, std::vector{NodeId(3)});
     EXPECT_EQ(problem.message,
-              "Running, but not a voter: controller 3. The cluster stops if it loses 1 of its 2 voters.");
+              "Running, but not a voter: controller 3. The controller quorum stops if it loses 1 of its 2 voters.");
     EXPECT_TRUE(problem.remedy.contains("'moldau cluster quorum add-controller --config server.properties'"))
         << problem.remedy;
     can_add_voters = false;

@@ -167,7 +167,8 @@ TEST_F(TransactionalProduceTest, InterruptAbortsTheOpenTransaction) {
     EXPECT_EQ(execute(asked), ExitCode::failed);
     EXPECT_EQ(events.back(), "abort");
     EXPECT_EQ(std::ranges::count(events, "commit"), 1);
-    EXPECT_TRUE(told("interrupted; the open transaction is aborted. Ctrl-C again ends at once\n")) << terminal.error;
+    EXPECT_TRUE(told("interrupted; the open transaction will be aborted. Ctrl-C again ends at once\n"))
+        << terminal.error;
     EXPECT_TRUE(told("2 records were committed, counted from the start of the input\n")) << terminal.error;
 }
 
