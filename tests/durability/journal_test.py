@@ -61,7 +61,7 @@ class Journal(unittest.TestCase):
     def damage_journal(self):
         (journal,) = self.broker.data.glob(".moldau-journal-*")
         journal.write_bytes(journal.read_bytes().replace(b"order", b"other", 1))
-        return f"{journal}: the block at byte 28 is damaged"
+        return f"{journal}: the entries at byte 28 are damaged"
 
     def cut_power(self):
         self.segment.write_bytes(self.segment.read_bytes()[: len(self.batch)])

@@ -70,7 +70,7 @@ Result<ScannedJournal> scan_journal(runtime::Disk& disk, const std::string& dire
         JournalFile& older = files[i - 1];
         const JournalGroupId next = files[i].content.first_group;
         if (next.generation == older.content.first_group.generation + 1 && older.content.next_sequence < next.sequence)
-            add_damage(journal, older, fmt::format("the block at byte {} is damaged", older.content.end_position),
+            add_damage(journal, older, fmt::format("the entries at byte {} are damaged", older.content.end_position),
                        {{older.content.end_position, older.bytes.size()}});
     }
     return journal;

@@ -134,13 +134,13 @@ Result<std::optional<JournalContent>> parse_journal(JournalBytes& file) {
     while (const auto group = parse_group(file, content.end_position, first.generation)) {
         if (group->sequence != content.next_sequence) break;
         if (!has_whole_entries(*group))
-            return fail(Errc::corrupt, fmt::format("the block at byte {} is malformed, so the journal is damaged",
+            return fail(Errc::corrupt, fmt::format("the entries at byte {} are malformed, so the journal is damaged",
                                                    content.end_position));
         content.end_position = group->end_position;
         ++content.next_sequence;
     }
     if (has_group_after(file, content.end_position, {first.generation, content.next_sequence}))
-        return fail(Errc::corrupt, fmt::format("the block at byte {} is damaged", content.end_position));
+        return fail(Errc::corrupt, fmt::format("the entries at byte {} are damaged", content.end_position));
     content.intact.push_back({journal_file_header_bytes, content.end_position});
     return content;
 }

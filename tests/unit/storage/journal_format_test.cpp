@@ -84,7 +84,7 @@ TEST(JournalFormatTest, EveryDamageBeforeTheLastGroupIsReported) {
         Bytes changed = whole;
         changed[at] ^= 1;
         EXPECT_EQ(parsed_text(changed),
-                  at < journal_file_header_bytes ? "the header is damaged" : "the block at byte 28 is damaged");
+                  at < journal_file_header_bytes ? "the header is damaged" : "the entries at byte 28 are damaged");
     }
 }
 

@@ -455,7 +455,7 @@ TEST_F(JournalTest, DamagedEndOfTheOlderFileIsReported) {
     kill();
     Bytes& older = disk.content("/data/.moldau-journal-1");
     older[content_of(older).end_position - 1] ^= 1;
-    EXPECT_TRUE(restart().damage.starts_with("/data/.moldau-journal-1: the block at byte"));
+    EXPECT_TRUE(restart().damage.starts_with("/data/.moldau-journal-1: the entries at byte"));
 }
 
 TEST_F(JournalTest, DamageOfObsoleteEntriesConcernsNoLog) {
