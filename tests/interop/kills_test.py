@@ -90,6 +90,8 @@ def checkpoint_lines(path, topic):
 
 class Kills(unittest.TestCase):
     def setUp(self):
+        if interop.target != "moldau":
+            self.skipTest("only Moldau has a journal")
         self.chance = random.Random(SEED)
         self.broker = interop.new_broker()
         self.addCleanup(self.broker.close)
@@ -163,4 +165,4 @@ class Kills(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    interop.main()
