@@ -155,7 +155,7 @@ void define_mirror_verb(CLI::App& group, Plan& plan, const MirrorVerbRow& row) {
     if (defines) add_mirror_settings(command, asked);
     if (is_for_topics)
         add_repeated(command, "--topics", asked->topics, parse_topics,
-                     "Only these topics: names or patterns, separated by commas");
+                     "Only these topics: names or regular expressions such as 'logs-.*', separated by commas");
     if (row.verb == MirrorVerb::describe)
         command.add_flag("--partitions", asked->shows_partitions, "Show every partition");
     if (row.verb == MirrorVerb::restore)

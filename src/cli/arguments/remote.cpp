@@ -12,7 +12,7 @@ namespace {
 
 CLI::Option* add_stored_topics(CLI::App& command, RemoteCommand& asked) {
     return add_repeated(command, "--topics", asked.topics, parse_topics,
-                        "Only these topics: names or patterns, separated by commas");
+                        "Only these topics: names or regular expressions such as 'logs-.*', separated by commas");
 }
 
 void add_list_options(CLI::App& command, RemoteCommand& asked) {

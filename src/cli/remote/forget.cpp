@@ -101,7 +101,7 @@ runtime::Task<Outcome<>> forget_cluster(const Context& context, const RemoteComm
         if (topic.is_deleted)
             losses.push_back(fmt::format(
                 "topic '{0}' was deleted in that cluster, and these objects are the last copy of its records. To keep "
-                "them, first run 'moldau remote restore --topics {0} --backup={1}'",
+                "them, first run 'moldau remote restore --config FILE --topics {0} --backup={1} --execute'",
                 topic.name, *owner));
     }
     if (!last_copies.empty())

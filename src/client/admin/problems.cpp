@@ -370,7 +370,8 @@ class Search {
                 "Running, but perhaps without the latest data: {}. If a node is cut off or has just started, check "
                 "again in a minute. Check that log.dirs names all its directories. If the partition stays offline, "
                 "keep the node's volume, and start the node from a copy of the volume that has the partition. If the "
-                "topic is tiered or backed up, 'moldau remote restore --topics TOPIC --as NEW_NAME' restores its "
+                "topic is tiered or backed up, 'moldau remote restore --config FILE --topics TOPIC --as NEW_NAME' "
+                "restores its "
                 "records into a new topic (docs/operating/backup.md). If other replicas exist, 'moldau partition elect "
                 "TOPIC:PARTITION --unclean' makes one of them the leader, and the records that it lacks are lost.",
                 named("broker", brokers));
