@@ -89,8 +89,8 @@ class Allocations(unittest.TestCase):
         return self.for_each(fetch)
 
     def test_fetch_without_news_allocates_nothing_for_its_partitions(self):
-        self.assertLess(self.idle_fetch("session", 200, has_session=True), 30)
-        self.assertLess(self.idle_fetch("no-session", 200, has_session=False), 45)
+        self.assertLess(self.idle_fetch("session", 200, has_session=True), 25)
+        self.assertLess(self.idle_fetch("no-session", 200, has_session=False), 37)
 
     def test_each_further_offset_of_a_commit_allocates_only_its_key_and_value(self):
         create_topic(self.broker, "wide", 8)
