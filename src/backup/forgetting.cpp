@@ -56,10 +56,9 @@ class ForgettingPlanner {
         add_deleted_topics();
         MOLDAU_CHECK(add_own_objects());
         if (plan_.record_keys.empty() && plan_.backup_keys.empty())
-            return fail(
-                Errc::not_found,
-                fmt::format("the {} has no objects of {} with the prefix '{}'; see 'moldau remote list --backups'",
-                            store_.objects->name(), owner_, store_.prefix));
+            return fail(Errc::not_found, fmt::format("the {} has no objects of {} with the prefix '{}'; see 'moldau "
+                                                     "remote list --config FILE --backups'",
+                                                     store_.objects->name(), owner_, store_.prefix));
         find_copies();
         return std::move(plan_);
     }

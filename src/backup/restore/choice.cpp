@@ -92,7 +92,8 @@ class BackupChoice {
                 fmt::format("the newest backup is dated {}, so a clock is or was wrong, and --at may choose a backup "
                             "that is too old",
                             utc(names.back().time)),
-                "choose one from 'moldau remote list --backups' with --backup, or add --accept-loss to use this one");
+                "choose one from 'moldau remote list --config FILE --backups' with --backup, or add --accept-loss to "
+                "use this one");
         if (names.front().time <= *options_.at) return {};
         return failed(FailureKind::not_found,
                       fmt::format("the oldest backup is from {}, after that time", utc(names.front().time)));
@@ -358,9 +359,9 @@ class BackupChoice {
         for (const TopicPattern& pattern : options_.topics)
             if (std::ranges::none_of(backup.topics | std::views::keys, pattern.matches) &&
                 std::ranges::none_of(seen_topics_, pattern.matches))
-                return failed(
-                    FailureKind::not_found,
-                    fmt::format("'{}' matches no topic in the backup; see 'moldau remote list'", pattern.text));
+                return failed(FailureKind::not_found,
+                              fmt::format("'{}' matches no topic in the backup; see 'moldau remote list --config FILE'",
+                                          pattern.text));
         if (!seen_topics_.empty())
             return failed(FailureKind::not_found, "no backup has all these topics; restore them one by one");
         declared::ClusterState state;

@@ -62,13 +62,15 @@ Outcome<std::vector<BackupName>> choose_owner(
         options.backup.contains('/') && std::ranges::count(all, options.backup, &BackupName::text) == 0;
     const bool has_only_own = is_whole && !is_named && owners.size() == 1 && owners.contains(target.owner);
     if (lacks_time || has_only_own || (owners.empty() && (is_whole || is_named)))
-        return failed(FailureKind::not_found,
-                      fmt::format("the {} has no backup {}with the prefix '{}'; see 'moldau remote list --backups'{}",
-                                  store.objects->name(),
-                                  is_named       ? options.backup + " "
-                                  : has_only_own ? "of another cluster "
-                                                 : "",
-                                  store.prefix, has_only_own ? ". --topics restores topics of this one" : ""));
+        return failed(
+            FailureKind::not_found,
+            fmt::format(
+                "the {} has no backup {}with the prefix '{}'; see 'moldau remote list --config FILE --backups'{}",
+                store.objects->name(),
+                is_named       ? options.backup + " "
+                : has_only_own ? "of another cluster "
+                               : "",
+                store.prefix, has_only_own ? ". --topics restores topics of this one" : ""));
     if (owners.size() <= 1) return owners.empty() ? std::vector<BackupName>() : owners.begin()->second;
 
     std::map<TopicId, TopicSearch> found;

@@ -72,7 +72,7 @@ runtime::Task<Outcome<>> forget_cluster(const Context& context, const RemoteComm
     if (!owner)
         co_return failed(FailureKind::invalid,
                          fmt::format("'{}' is not the id of a backup's owner; use the part before the slash of a name "
-                                     "that 'moldau remote list --backups' shows",
+                                     "that 'moldau remote list --config FILE --backups' shows",
                                      asked.backup));
     CLI_CO_CHECK(co_await context.session.refresh(std::nullopt));
     std::set<TopicId> live_topics;

@@ -117,8 +117,7 @@ std::vector<Problem> find_remote_problems(const RemoteOverview& overview) {
     if (!overview.backup_omission.empty())
         problems.push_back(
             {.kind = "remote-backup-omission",
-             .message = fmt::format("The backup is incomplete, because it has reached its size limit: {}.",
-                                    visible(overview.backup_omission)),
+             .message = fmt::format("The backup has reached its size limit, so {}.", visible(overview.backup_omission)),
              .remedy = "Everything else is backed up. Delete these groups or schemas if nobody needs them."});
     if (overview.backup_failing_ms >= max_healthy_failing_ms)
         problems.push_back(
@@ -126,8 +125,9 @@ std::vector<Problem> find_remote_problems(const RemoteOverview& overview) {
              .message =
                  fmt::format("The backup to remote storage has failed for {} s{}{}.", overview.backup_failing_ms / 1000,
                              overview.backup_problem.empty() ? "" : ": ", overview.backup_problem),
-             .remedy = "A restore would lack the newest changes; 'moldau remote list --backups' shows the last "
-                       "complete backup."});
+             .remedy =
+                 "A restore would lack the newest changes; 'moldau remote list --config FILE --backups' shows the last "
+                 "complete backup."});
     return problems;
 }
 
