@@ -44,7 +44,7 @@ class RecordPages:
         page.inspect("records")
         page.fill({"Filter": "total > 1"})
         page.click("Search")
-        page.see("expected key, value or header.NAME")
+        page.see("expected key, value, header.NAME or timestamp")
 
         page.open("topics/orders/records")
         page.fill({"Start": "From an offset", "Offset": 7, "Partition": 2})
