@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""The binary of the last release, for the tests of upgrades. As a program, it prints the path."""
+"""The binary of the last release, for the tests of upgrades.
+
+As a program, it prints the path. With --all it also builds the older releases that tests use.
+"""
 
 import os
 import pathlib
@@ -47,4 +50,8 @@ def _build(commit, folder):
 
 
 if __name__ == "__main__":
+    if sys.argv[1:] not in ([], ["--all"]):
+        sys.exit(__doc__)
+    if sys.argv[1:]:
+        binary_of(RELEASE_0_4)
     print(binary())
