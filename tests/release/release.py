@@ -16,6 +16,7 @@ PREREQUISITES = '[ "$EUID" = 0 ] || { echo needs root; exit 1; }; type go node n
 # The sanitizers' packages may upgrade the C library's headers. After the build, that would cause a second one.
 SETUP = "./dev setup --ci; ./dev setup --sanitizers"
 PACKAGES = "./dev package test; ./dev archive bookworm; ./dev sandbox-packages test; ./dev docs site"
+SCRIPTED = {"asan", "bench", "interop", "packages", "system", "torture"}
 # The parts that read these files. A corrected script must not cost another three hours.
 READERS = {
     "docs/internals/*": {"packages"},
@@ -23,7 +24,10 @@ READERS = {
     "tests/bench/run": {"bench"},
     "tests/cluster/*_test.py": {"system"},
     "tests/integration/*_test.py": {"asan", "system"},
+    "tests/interop/*.py": SCRIPTED,
     "tests/interop/*_test.*": {"interop"},
+    "tests/interop/console_*.py": {"interop"},
+    "tests/lib/*.py": SCRIPTED,
     "tests/package/*": {"packages", "system"},
     "tests/sim/mutants/*": set(),
     "tests/torture/*": {"torture"},
