@@ -23,6 +23,7 @@ ROWS = (
 SINGLE_RECORD = "acks=all, one in flight"
 # The rows of one node that the README needs, by the names that ./dev bench takes.
 PINNED_ROWS = ["start", SINGLE_RECORD, *(row for section, row, _, _ in ROWS if section == "pinned")]
+PRODUCTION_LOADS = [row.partition(":")[0] for section, row, _, _ in ROWS if section == "production"]
 
 
 def numbers_in(cell):

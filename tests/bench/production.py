@@ -188,10 +188,23 @@ def race(table: Table, load: Load, racers: list[Racer], rounds: int, seconds: fl
         table.row(f"{prefix}{load.name}: {what}", unit, figures)
 
 
+def choose_loads(nodes: int, names: Sequence[str]) -> list[list[Load]]:
+    """Returns the named loads, or all, in sets that warm up together. Metadata comes last, because its topics stay."""
+    sets = ((*LOADS, *LOADS_OF_ONE_NODE), (METADATA,)) if nodes == 1 else (LOADS,)
+    chosen = [[load for load in loads if not names or load.name in names] for loads in sets]
+    return [loads for loads in chosen if loads]
+
+
 def measure(
-    table: Table, names: list[str], nodes: int, rounds: int, directory: pathlib.Path, page_cache: Any, is_quick: bool
+    table: Table,
+    names: list[str],
+    nodes: int,
+    rounds: int,
+    directory: pathlib.Path,
+    page_cache: Any,
+    is_quick: bool,
+    load_names: Sequence[str] = (),
 ) -> None:
-    """Metadata comes last, because its topics stay."""
     _, descriptors = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (descriptors, descriptors))
     authority = secured.Authority(contestants.fresh(directory))
@@ -200,7 +213,7 @@ def measure(
         for racer in racers:
             stack.callback(racer.cluster.close)
             racer.cluster.start()
-        for loads in ((*LOADS, *LOADS_OF_ONE_NODE), (METADATA,)) if nodes == 1 else (LOADS,):
+        for loads in choose_loads(nodes, load_names):
             for racer in racers:
                 racer.warm_up(loads, is_quick)
             for load in loads:
