@@ -47,8 +47,8 @@ def narrow_part(name, kind, command):
 PARTS = (
     Part("build", Kind.PREPARES, f"{PREREQUISITES}; {SETUP}; ./dev build; tests/lib/last_release.py"),
     narrow_part("system", Kind.WAITS, "MOLDAU_SOAK= ./dev soak system"),
-    narrow_part("torture", Kind.WAITS, "./dev soak torture --minutes 5 --restarts 3"),
     narrow_part("interop", Kind.WAITS, "MOLDAU_SOAK= MOLDAU_KAFKA_IMAGES=10 ./dev soak interop"),
+    narrow_part("torture", Kind.WAITS, "./dev soak torture --minutes 5 --restarts 3"),
     narrow_part("asan", Kind.WAITS, "./dev test asan; MOLDAU_SOAK_MINUTES=2 ./dev soak asan"),
     narrow_part("packages", Kind.WAITS, PACKAGES),
     narrow_part("sim", Kind.COMPUTES, "MOLDAU_SOAK_MINUTES=2 ./dev soak sim requests"),

@@ -18,6 +18,7 @@ MEASURED_PAGES = (
     "README.md",
     "docs/reference/benchmarks.md",
     "docs/reference/benchmarks.svg",
+    "docs/reference/measurements.md",
     "docs/operating/sizing.md",
 )
 
@@ -110,7 +111,7 @@ class Runner:
 
     def run(self, parts):
         """Runs all parts, also after one has failed. KeyboardInterrupt ends those that are running."""
-        stages = ({Kind.PREPARES: 1}, {Kind.WAITS: max(self._cores // 2, 1), Kind.COMPUTES: 2}, {Kind.QUIET: 1})
+        stages = ({Kind.PREPARES: 1}, {Kind.WAITS: max(self._cores // 2, 2), Kind.COMPUTES: 2}, {Kind.QUIET: 1})
         for at_once in stages:
             pools = {kind: concurrent.futures.ThreadPoolExecutor(count) for kind, count in at_once.items()}
             try:
