@@ -31,6 +31,7 @@ READERS = {
     "tests/package/*": {"packages", "system"},
     "tests/sim/mutants/*": set(),
     "tests/torture/*": {"torture"},
+    "tests/unit/*": {"asan", "asan-build"},
 }
 
 # The long suites. After a failure, only the failed and the changed scripts run again.

@@ -71,6 +71,8 @@ class ReleaseTest(unittest.TestCase):
         self.commit("tests/interop/groups_test.py", "corrected")
         self.assertEqual(self.release(parts), (0, ["interop", "lint"]))
         self.commit("tests/interop/shared.py", "new")
+        self.assertEqual(self.release(parts), (0, ["interop", "lint"]))
+        self.commit("tests/interop/schema.json", "new")
         self.assertEqual(self.release(parts), (0, ["interop", "sim", "lint"]))
 
     def test_suite_repeats_only_its_failed_and_changed_scripts(self):
