@@ -183,7 +183,7 @@ class ConsoleTest(AccessPages, GroupPages, RecordPages, unittest.TestCase):
             page.wait(lambda: page.charts().get("Bytes", [])[-3:] == [None] * 3, "a gap in the chart")
             page.inspect("cluster-without-quorum")
             page.click("Topics")
-            page.see_row("stranded", "Unknown")
+            page.see_row("stranded", "1 offline")
         finally:
             for node in (2, 3):
                 cluster.start(node)
