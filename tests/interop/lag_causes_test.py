@@ -30,7 +30,7 @@ STALL_MS = 45_000 if os.environ.get("DEFAULT_STALL") else 5000
 CAUSES = {
     "stuck": ("stuck", "'{name}' at 127.0.0.1 has been stuck at offset 3 of {name}-0"),
     "transaction": ("steady", "transaction of '{name}' has held the group at offset 1000"),
-    "rebalances": ("crashing", "last '{name}' at 127.0.0.1"),
+    "rebalances": ("crashing", "caused by the member '{name}' at 127.0.0.1"),
     "rebalances.rejoin": ("resubscribing", "subscription"),
     "stuck.tiered": ("stuck", "has been stuck at offset 3 of {name}-0"),
     "no-member": ("leaving", "offset 1 of {name}-0"),
@@ -104,7 +104,8 @@ class LagCausesTest(unittest.TestCase):
                     del missing[name]
             return not missing
 
-        processes.wait_until(are_all_named, lambda: f"causes in {[groups.get(name) for name in missing]}", 120, 0.5)
+        # A crashing member has its partition for only a tenth of each second, which rarer looks could always miss.
+        processes.wait_until(are_all_named, lambda: f"causes in {[groups.get(name) for name in missing]}", 120, 0.05)
         (silent,) = groups["no-commit-classic"]["partitions"]
         self.assertEqual((silent["committed_offset"], silent["lag"]), (None, 1000))
         self.assertGreaterEqual(groups["slow-classic"]["partitions"][0]["lag_ms"], STALL_MS)
