@@ -67,8 +67,11 @@ class Restore {
             if (number > 1) co_await desk_.await([this] { return stage_.store.is_failing() ? "the store fails" : ""; });
         }
         // A repetition also names the records that retention has deleted since the topic was opened.
-        const auto is_repetition = [](const std::string& problem) { return problem.contains("was restored before"); };
-        const bool has_ended = attempt_.has_succeeded() && std::ranges::all_of(attempt_.plan->problems, is_repetition);
+        const auto is_expected = [this](const std::string& problem) {
+            return problem.contains("was restored before") ||
+                   (problem.contains("only later backups have it") && are_later_backups_incomplete());
+        };
+        const bool has_ended = attempt_.has_succeeded() && std::ranges::all_of(attempt_.plan->problems, is_expected);
         const bool is_clean = has_ended && (attempt_.plan->problems.empty() || plans_.size() == 1);
         stage_.simulation.count(!is_clean            ? "restore: not done"
                                 : plans_.size() == 1 ? "restore: done"
@@ -132,6 +135,14 @@ class Restore {
         const auto found = stage_.store.backups().find(attempt_.plan->name);
         if (found != stage_.store.backups().end()) return found->second;
         return {attempt_.plan->backup, stage_.now(), Timestamp(0)};
+    }
+
+    /// A restore takes the newest complete backup, which may be older than a topic. Requires: the attempt has a plan.
+    bool are_later_backups_incomplete() const {
+        const backup::BackupName& chosen = attempt_.plan->name;
+        return std::ranges::none_of(stage_.store.backups(), [&chosen](const auto& each) {
+            return each.first.owner == chosen.owner && each.first > chosen && each.second.content.is_complete();
+        });
     }
 
     bool must_succeed() const {
