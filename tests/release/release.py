@@ -29,7 +29,9 @@ READERS = {
     "tests/interop/console_*.py": {"interop"},
     "tests/lib/*.py": SCRIPTED,
     "tests/package/*": {"packages", "system"},
+    "tests/release/*": set(),
     "tests/sim/mutants/*": set(),
+    "tests/sim/operator/*": {"asan", "asan-build", "sim"},
     "tests/torture/*": {"torture"},
     "tests/unit/*": {"asan", "asan-build"},
 }

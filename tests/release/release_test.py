@@ -63,6 +63,10 @@ class ReleaseTest(unittest.TestCase):
         self.assertRegex(self.output, f"one +passed on {self.first} .*have changed since")
         self.assertEqual(self.release(parts), (0, ["one"]))
 
+    def test_changed_command_outdates_its_part(self):
+        self.release([part("one")])
+        self.assertEqual(self.release([part("one", command="true; true")]), (0, ["one"]))
+
     def test_corrected_script_outdates_only_the_parts_that_read_it(self):
         parts = [release.narrow_part(name, Kind.QUIET, f"echo {name} >> build/ran") for name in ("interop", "sim")]
         parts.append(part("lint", Kind.QUIET))

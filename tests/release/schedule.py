@@ -67,7 +67,9 @@ class Ledger:
 
     def has_passed(self, part):
         result = self._results.get(part.name)
-        return bool(result) and result["outcome"] == "passed" and not self.differs_from(result["commit"], part.unread)
+        if not result or result["outcome"] != "passed" or result.get("command", part.command) != part.command:
+            return False
+        return not self.differs_from(result["commit"], part.unread)
 
     def passes_of(self, part):
         """Returns the folder for tests/lib/passes.py. Its name covers the files that all scripts of the part read."""
@@ -78,8 +80,9 @@ class Ledger:
         shutil.rmtree(self.folder / f"{part.name}.passes", ignore_errors=True)
 
     def record(self, part, outcome, commit, minutes):
+        result = {"outcome": outcome, "commit": commit, "minutes": minutes, "command": part.command}
         with self._lock:
-            self._results[part.name] = {"outcome": outcome, "commit": commit, "minutes": minutes}
+            self._results[part.name] = result
             written = self._path.with_suffix(".new")
             written.write_text(json.dumps(self._results, indent=2))
             written.replace(self._path)
