@@ -94,6 +94,8 @@ class LostBrokerTest(unittest.TestCase):
             uncommitted = ("-X", "isolation.level=read_uncommitted")
             processes.wait_until(lambda: value in self.site.read(topic, *uncommitted), "the open transaction")
             writer.kill()
+        # A successor aborts it. If that one also wrote, its record could share a segment with the marker.
+        subprocess.run(command, input=b"", capture_output=True, check=True)
 
     def test_transactions_keep_their_outcomes_when_a_repaired_log_is_copied(self):
         self.start({"transaction.state.log.num.partitions": 1})
