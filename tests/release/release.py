@@ -8,6 +8,7 @@ import pathlib
 import signal
 import sys
 
+from environment import environment_for
 from schedule import Kind, Ledger, Part, Runner
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
@@ -29,7 +30,8 @@ READERS = {
     "tests/interop/console_*.py": {"interop"},
     "tests/lib/*.py": SCRIPTED,
     "tests/package/*": {"packages", "system"},
-    "tests/release/*": set(),
+    "tests/release/release*.py": set(),
+    "tests/release/schedule.py": set(),
     "tests/sim/mutants/*": set(),
     "tests/sim/operator/*": {"asan", "asan-build", "sim"},
     "tests/torture/*": {"torture"},
@@ -61,13 +63,6 @@ PARTS = (
     Part("tests", Kind.QUIET, "./dev soak tests"),
     narrow_part("bench", Kind.QUIET, "./dev bench readme"),
 )
-
-
-def environment_for(commit):
-    """Drops the caller's variables, which could name another binary. The seeds follow from the commit, because a
-    repeated part must meet the same failure again."""
-    kept = {name: value for name, value in os.environ.items() if not name.startswith("MOLDAU")}
-    return {**kept, "MOLDAU_NO_SKIPS": "1", "MOLDAU_SEED": str(int(commit[:7], 16))}
 
 
 def run(parser, ledger, parts, repeats_all):

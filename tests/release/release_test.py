@@ -67,6 +67,15 @@ class ReleaseTest(unittest.TestCase):
         self.release([part("one")])
         self.assertEqual(self.release([part("one", command="true; true")]), (0, ["one"]))
 
+    def test_changed_environment_outdates_a_part_but_a_changed_schedule_does_not(self):
+        parts = [release.narrow_part("sim", Kind.QUIET, "echo sim >> build/ran")]
+        self.release(parts)
+        (self.root / "tests/release").mkdir(parents=True)
+        self.commit("tests/release/schedule.py", "changed")
+        self.assertEqual(self.release(parts), (0, []))
+        self.commit("tests/release/environment.py", "changed")
+        self.assertEqual(self.release(parts), (0, ["sim"]))
+
     def test_corrected_script_outdates_only_the_parts_that_read_it(self):
         parts = [release.narrow_part(name, Kind.QUIET, f"echo {name} >> build/ran") for name in ("interop", "sim")]
         parts.append(part("lint", Kind.QUIET))

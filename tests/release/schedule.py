@@ -67,7 +67,7 @@ class Ledger:
 
     def has_passed(self, part):
         result = self._results.get(part.name)
-        if not result or result["outcome"] != "passed" or result.get("command", part.command) != part.command:
+        if not result or result["outcome"] != "passed" or result.get("command") != part.command:
             return False
         return not self.differs_from(result["commit"], part.unread)
 
