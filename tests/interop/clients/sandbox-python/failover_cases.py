@@ -3,10 +3,21 @@
 import time
 
 import pytest
-from confluent_kafka import Consumer, Producer
+from confluent_kafka import Consumer, KafkaError, Producer
 
 # librdkafka waits a minute for a frozen broker by default.
 TIMEOUTS = {"socket.timeout.ms": 3000, "topic.metadata.refresh.interval.ms": 1000}
+
+
+def consume(consumer):
+    numbers = []
+    for record in consumer.consume(100, 0.1):
+        if not record.error():
+            numbers.append(int(record.value()))
+        elif record.error().code() == KafkaError.NOT_COORDINATOR:
+            # librdkafka does not repeat an OffsetFetch that went to the former coordinator, also with Apache Kafka.
+            consumer.assign(consumer.assignment())
+    return numbers
 
 
 @pytest.mark.parametrize("role", ["leader", "coordinator", "controller"])
@@ -25,7 +36,7 @@ def test_each_order_is_read_once_and_in_order(moldau_cluster, fault, role):
         assert producer.flush(60) == 0
         deadline = time.monotonic() + 60
         while len(read) < numbers.stop and time.monotonic() < deadline:
-            read.extend(int(record.value()) for record in consumer.consume(100, 0.1) if not record.error())
+            read.extend(consume(consumer))
         assert read == list(range(numbers.stop))
         assert consumer.commit(asynchronous=False)[0].offset == numbers.stop
 
