@@ -90,13 +90,13 @@ class Counts(unittest.TestCase):
             for number in numbers:
                 wire.produced(self.connection.answer(number))
 
-        # A log reserves room only while a sync is running. On a busy machine, most of the first burst can arrive before that.
         bursts = [self.counted(work) for _ in range(3)]
-        found = {name: min(burst[name] for burst in bursts) for name in bursts[0]}
-        self.assertLessEqual(found["appends"], REQUESTS // 2 if self.file_system() in GATHERING else REQUESTS)
-        self.assertLessEqual(found["reads"], 5)
-        self.assertLessEqual(found["syncs"], REQUESTS // 4)
-        self.assertLessEqual(found["socket calls"], REQUESTS // 2)
+        self.assertLessEqual(bursts[0]["reads"], 5)
+        self.assertLessEqual(bursts[0]["syncs"], REQUESTS // 4)
+        # These two depend on scheduling: a log reserves room only while a sync is running, and responses may be ready one by one.
+        best = min(bursts, key=lambda burst: burst["appends"] + burst["socket calls"])
+        self.assertLessEqual(best["appends"], REQUESTS // 2 if self.file_system() in GATHERING else REQUESTS)
+        self.assertLessEqual(best["socket calls"], REQUESTS // 2)
 
     def test_gathered_batch_does_not_keep_large_requests_in_memory_while_the_disk_is_slow(self):
         create_topic(self.broker, "wide", 9)
