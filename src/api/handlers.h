@@ -150,7 +150,7 @@ Answer<protocol::SyncGroupResponse> sync_group(Call& call, protocol::SyncGroupRe
 Answer<protocol::HeartbeatResponse> heartbeat(Call& call, protocol::HeartbeatRequest& request);
 Answer<protocol::LeaveGroupResponse> leave_group(Call& call, protocol::LeaveGroupRequest& request);
 Answer<protocol::OffsetCommitResponse> offset_commit(Call& call, protocol::OffsetCommitRequest& request);
-Answer<protocol::OffsetFetchResponse> offset_fetch(Call& call, protocol::OffsetFetchRequest& request);
+Answer<net::Response> offset_fetch(Call& call, protocol::OffsetFetchRequest& request);
 Answer<protocol::OffsetDeleteResponse> offset_delete(Call& call, protocol::OffsetDeleteRequest& request);
 Answer<protocol::ListGroupsResponse> list_groups(Call& call, protocol::ListGroupsRequest& request);
 Answer<protocol::DescribeGroupsResponse> describe_groups(Call& call, protocol::DescribeGroupsRequest& request);

@@ -99,7 +99,7 @@ class CutOffTest(rig.FaultTest):
 
         cut_off(network, cluster, victim)
         commit(cluster, 2, others)
-        self.assertEqual(fetch_offset(victim), (NOT_COORDINATOR, -1))
+        self.assertRaises(ConnectionError, fetch_offset, victim)
         victim.wait_for_log("this broker is cut off")
         processes.wait_until(lambda: try_append(victim, acks=1) == rig.NOT_LEADER_OR_FOLLOWER, "acks=1 to be rejected")
         self.assertEqual(find_coordinator(victim), (COORDINATOR_NOT_AVAILABLE, -1))

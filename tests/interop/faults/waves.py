@@ -93,8 +93,7 @@ class Wave:
         self._cluster.move_leaders([scenarios.SOURCE_TOPIC], self._controller)
         self._cluster.add_topic(self._topics[True], [self._victim, self._other])
         self._cluster.add_topic(self._topics[False], [self._victim, self._victim])
-        with self._cluster.connect_to_leader(COORDINATOR_TOPICS[0]) as connection:
-            _committed_offset(connection, "any")
+        _committed_offset(self._cluster, "any")
 
     def _warm_up(self, driver):
         """Lets Java load its classes without a fault. Among the other cases, that takes longer than a stall."""
@@ -154,9 +153,8 @@ class Wave:
         while stored.undecided & finished and time.monotonic() < deadline:
             time.sleep(0.5)
             stored = Stored(self._cluster, self._topics.values())
-        with self._cluster.connect_to_leader(COORDINATOR_TOPICS[0]) as connection:
-            for play in plays:
-                play.judge(stored, functools.partial(_committed_offset, connection, play.name))
+        for play in plays:
+            play.judge(stored, functools.partial(_committed_offset, self._cluster, play.name))
 
 
 def _start_order(play):
@@ -166,7 +164,13 @@ def _start_order(play):
     return is_member, not is_transactional
 
 
-def _committed_offset(connection, group):
+def _committed_offset(cluster, group):
     """Returns the group's stable offset in the source topic. Waits while the coordinator loads or a marker is due."""
-    ask = functools.partial(cluster_state.ask_stable_offsets, connection, group, scenarios.SOURCE_TOPIC, 1)
+
+    def ask():
+        # An unconfirmed coordinator closes the connection.
+        with contextlib.suppress(ConnectionError), cluster.connect_to_leader(COORDINATOR_TOPICS[0]) as connection:
+            return cluster_state.ask_stable_offsets(connection, group, scenarios.SOURCE_TOPIC, 1)
+        return None
+
     return processes.wait_until(ask, f"the offset of {group}")[0]

@@ -1,6 +1,7 @@
 // OffsetFetch: how far groups have come; one group in old versions, several from 8 on.
 
 #include <algorithm>
+#include <optional>
 #include <string_view>
 
 #include "group_call.h"
@@ -181,16 +182,41 @@ void tell_only_group(OffsetFetchResponse& response, const GroupRequest& asked, O
     }
 }
 
+/// Returns nothing if this node coordinated the group when the request arrived, but cannot confirm that it still does.
+/// Apache Kafka would return offsets then, and no error is safe for all consumers: librdkafka never asks again after
+/// NOT_COORDINATOR, and aiokafka takes any error for a group without offsets. All ask again if the connection ends.
+/// Requests for several groups come from tools, and keep an error for each group.
+runtime::Task<std::optional<OffsetsOfGroup>> fetch_only_group(Call& call, GroupRequest group, bool require_stable) {
+    const auto driver = find_coordinator_of(call, group.group_id);
+    AnswerRoom room;
+    OffsetsOfGroup offsets = co_await fetch_group(call, std::move(group), require_stable, room);
+    if (offsets.error_code != ErrorCode::not_coordinator || !driver) co_return offsets;
+    if (co_await driver->has_failed(call.shard())) co_return offsets;
+    co_return std::nullopt;
+}
+
+net::Response close_unconfirmed() {
+    return closing("OffsetFetch: the followers have not confirmed this coordinator, so the client must ask again");
+}
+
 }  // namespace
 
-Answer<OffsetFetchResponse> offset_fetch(Call& call, OffsetFetchRequest& request) {
+Answer<net::Response> offset_fetch(Call& call, OffsetFetchRequest& request) {
     OffsetFetchResponse response;
-    AnswerRoom room;
     if (call.version() < first_version_with_groups) {
         const GroupRequest group = only_group(request);
-        tell_only_group(response, group, co_await fetch_group(call, group, request.require_stable, room), call.version());
-        co_return response;
+        auto offsets = co_await fetch_only_group(call, group, request.require_stable);
+        if (!offsets) co_return close_unconfirmed();
+        tell_only_group(response, group, std::move(*offsets), call.version());
+        co_return encode_response(call.request, response);
     }
+    if (request.groups.size() == 1) {
+        auto offsets = co_await fetch_only_group(call, std::move(request.groups.front()), request.require_stable);
+        if (!offsets) co_return close_unconfirmed();
+        response.groups.push_back(std::move(*offsets));
+        co_return encode_response(call.request, response);
+    }
+    AnswerRoom room;
     RepeatedNames names;
     unsigned asked_count = 0;
     for (GroupRequest& group : request.groups) {
@@ -198,7 +224,7 @@ Answer<OffsetFetchResponse> offset_fetch(Call& call, OffsetFetchRequest& request
         if (++asked_count % groups_a_turn == 0) co_await runtime::yield(call.shard());
         response.groups.push_back(co_await fetch_group(call, std::move(group), request.require_stable, room));
     }
-    co_return response;
+    co_return encode_response(call.request, response);
 }
 
 }  // namespace moldau::api
