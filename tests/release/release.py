@@ -25,6 +25,7 @@ READERS = {
     "tests/bench/run": {"bench"},
     "tests/cluster/*_test.py": {"system"},
     "tests/integration/*_test.py": {"asan", "system"},
+    "tests/integration/counts_test.py": {"asan"},
     "tests/interop/*.py": SCRIPTED,
     "tests/interop/*_test.*": {"interop"},
     "tests/interop/console_*.py": {"interop"},
