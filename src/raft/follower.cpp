@@ -237,7 +237,9 @@ class Follower final : public Role {
             matching_end_ = log.end();
         }
         leaders_high_watermark_ = std::max(leaders_high_watermark_, answer.high_watermark);
-        if (was_counted_ && recovery_target_ == no_offset) recovery_target_ = answer.high_watermark;
+        const bool is_leaders_end = was_at_end && answer.records.size_bytes() == 0;
+        if (was_counted_ && is_leaders_end && answer.high_watermark != no_offset && recovery_target_ == no_offset)
+            recovery_target_ = std::max(log.end(), answer.high_watermark);
         return is_good;
     }
 
@@ -333,8 +335,8 @@ class Follower final : public Role {
 
     MonotonicMs next_probe_{0};
     bool was_counted_ = false;  ///< the last request carried this replica's id
-    /// The high watermark in the first response to a counted fetch. That fetch replaced the progress that the leader
-    /// remembered from before a loss, so no later commit rests on lost records.
+    /// The end of the leader's log, as shown by a response without records. The high watermark is not enough: a fetch
+    /// from before a loss can reach the leader late, and make it commit any record that it had sent by then.
     Offset recovery_target_ = no_offset;
 
     Offset asked_from_ = no_offset;

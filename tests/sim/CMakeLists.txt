@@ -85,6 +85,7 @@ moldau_precompiled(moldau_raft_sim OFF)
 add_test(NAME sim.raft COMMAND moldau_raft_sim --seeds 1..$<IF:$<BOOL:${MOLDAU_SANITIZE}>,50,500>)
 set_tests_properties(sim.raft PROPERTIES TIMEOUT ${MOLDAU_COMPUTE_TIMEOUT})
 add_test(NAME sim.raft_leaves_no_quorum_that_needs_a_recovering_voter COMMAND moldau_raft_sim --seeds 8273)
+add_test(NAME sim.raft_survives_a_late_fetch_from_a_lost_volume COMMAND moldau_raft_sim --seeds 145040515062091)
 
 # Runs of the shipped broker. A sanitized one takes ten times as long; what tests the simulator itself does not run there.
 function(run_brokers name)

@@ -132,8 +132,25 @@ TEST_F(RecoveryTest, FetchesAreNotCountedUntilAllEpochsAreHeard) {
     answer(counted, fetched(LeaderEpoch(5), Offset(4), batch(Offset(2), LeaderEpoch(5))));
     EXPECT_EQ(core->recovery(), RecoveryState::log_lost);
     answer(next_fetch(second), fetched(LeaderEpoch(5), Offset(4), batch(Offset(3), LeaderEpoch(5))));
+    answer(next_fetch(second), fetched(LeaderEpoch(5), Offset(4)));
     EXPECT_EQ(core->recovery(), RecoveryState::none);
     EXPECT_EQ(only(body<protocol::FetchRequest>(next_fetch(second))).high_watermark, Offset(4));
+}
+
+TEST_F(RecoveryTest, RecoveryIncludesUncommittedRecords) {
+    start(RecoveryState::log_lost);
+    follow_second(5);
+    answer(next_fetch(second), fetched(LeaderEpoch(5), Offset(2), batch(Offset(0), LeaderEpoch(5), 2)));
+    report_epoch(third, 5, second.id);
+    answer(next_fetch(second), fetched(LeaderEpoch(5), Offset(2), batch(Offset(2), LeaderEpoch(5))));
+
+    const Message counted = next_fetch(second);
+    ASSERT_EQ(sender_of(counted), self.id);
+    answer(counted, fetched(LeaderEpoch(5), Offset(2), batch(Offset(3), LeaderEpoch(5))));
+    answer(next_fetch(second), fetched(LeaderEpoch(5), Offset(2), batch(Offset(4), LeaderEpoch(5))));
+    EXPECT_EQ(core->recovery(), RecoveryState::log_lost) << "a late fetch from before the loss may acknowledge more";
+    answer(next_fetch(second), fetched(LeaderEpoch(5), Offset(2)));
+    EXPECT_EQ(core->recovery(), RecoveryState::none);
 }
 
 TEST_F(RecoveryTest, VoterWithoutVotesVotesOnlyAboveAllHeardEpochs) {
