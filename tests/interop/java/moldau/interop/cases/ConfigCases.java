@@ -200,8 +200,18 @@ public final class ConfigCases {
         for (Map.Entry<String, String> each : values.entrySet()) {
             alter(session, "security, " + each.getKey(), BROKER, "1", SET, each.getKey(), each.getValue());
             alter(session, "security of all brokers, " + each.getKey(), BROKER, "", SET, each.getKey(), each.getValue());
+            // A broker applies changes in order, after it has responded. This is the last key that it accepts.
+            boolean isLast = each.getKey().equals("ssl.protocol");
+            if (isLast) awaitOwnValue(session, each.getKey(), true);
             alter(session, "restore " + each.getKey(), BROKER, "1", DELETE, each.getKey(), null);
+            if (isLast) awaitOwnValue(session, each.getKey(), false);
         }
+    }
+
+    private static void awaitOwnValue(Session session, String key, boolean expected) throws IOException {
+        byte own = DescribeConfigsResponse.ConfigSource.DYNAMIC_BROKER_CONFIG.id();
+        session.<DescribeConfigsResponseData>await(ApiKeys.DESCRIBE_CONFIGS, request(BROKER, "1", List.of(key)),
+            answer -> (answer.results().get(0).configs().get(0).configSource() == own) == expected);
     }
 
     private static void remoteStorage(Session session) throws IOException {
