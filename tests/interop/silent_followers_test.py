@@ -11,12 +11,12 @@ import interop
 # isort: split
 import apache_kafka
 import processes
+import wire
 from faults import cases, drivers, scenarios, waves
 from faults.proxied_cluster import ProxiedCluster
 
 OFFSETS_TOPIC, TOPIC = "__consumer_offsets", scenarios.SOURCE_TOPIC
 COMMITTED = scenarios.SOURCE_RECORDS // 2
-OFFSET_FETCH = 9
 # A paused follower stays in sync for longer than OffsetFetch waits for it, and no client gives up by itself.
 BROKER_SESSION_S = 12
 TIMEOUTS = drivers.Timeouts(request_s=60, session_s=45)
@@ -41,7 +41,7 @@ class HeldOffsetFetch:
 
     def on_request(self, _node_id, pair, frame):
         api, _, correlation_id = struct.unpack_from(">hhi", frame, 4)
-        if api == OFFSET_FETCH and not self._released.is_set():
+        if api == wire.OFFSET_FETCH and not self._released.is_set():
             self._request = pair, correlation_id
             self._released.wait(2 * processes.DEADLINE_S)
         pair.broker.sendall(frame)
