@@ -72,7 +72,13 @@ bool ConnectionCore::is_behind_barrier() const {
     return !may_overlap(has_key ? load_big_endian<std::int16_t>(frame_.data()) : in_flight_.back().api_key);
 }
 
+// Bare GSSAPI ends with the client's token, so the client sends its first request without waiting for a response.
+bool ConnectionCore::is_behind_token() const {
+    return framing_ == Framing::login_tokens && !(ready_.empty() && in_flight_.empty());
+}
+
 bool ConnectionCore::has_room() const {
+    if (is_behind_token()) return false;
     const bool may_come = !input_ended_ && ready_.empty() && in_flight_.size() < limits_.max_requests_ahead &&
                           output_bytes_ < limits_.max_output_bytes;
     if (!may_come || prefix_filled_ < sizeof prefix_ || !is_behind_barrier()) return may_come;
@@ -124,7 +130,7 @@ void ConnectionCore::on_read(ByteView bytes) {
 }
 
 ByteView ConnectionCore::take(ByteView bytes) {
-    while (!bytes.empty() && !broken_ && ready_.size() < limits_.max_requests_ahead)
+    while (!bytes.empty() && !broken_ && ready_.size() < limits_.max_requests_ahead && !is_behind_token())
         prefix_filled_ < sizeof prefix_ ? take_prefix(bytes) : take_body(bytes);
     return broken_ ? ByteView() : bytes;
 }
@@ -245,6 +251,7 @@ void ConnectionCore::on_answer(std::uint64_t sequence, Response answer) {
         ++first_in_flight_;
         move_to_output(*in_flight_.pop().answer);
     }
+    take_rest();
     keep_in_line();
 }
 

@@ -128,6 +128,8 @@ class ConnectionCore {
     bool may_overlap(std::int16_t api_key) const;
     /// The frame that is arriving would wait for what is in flight, as far as is known of it.
     bool is_behind_barrier() const;
+    /// A bare token is being checked. The result decides whether the next frame is a token or a request.
+    bool is_behind_token() const;
     bool has_room() const;
     bool budget_allows() const;
     void keep_in_line();
@@ -157,7 +159,7 @@ class ConnectionCore {
     RequestBudget::Ticket ticket_ = 0;  // not zero while its size is known and there is room to read on
 
     Fifo<Request> ready_;
-    Buffer rest_;  // came with the requests that are ready, and follows them
+    Buffer rest_;  // came with the requests that are ready, or with a bare token, and follows them
     std::size_t rest_taken_ = 0;
     RequestBudget::Charge rest_charge_;
     Fifo<InFlight> in_flight_;

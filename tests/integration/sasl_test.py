@@ -122,6 +122,17 @@ class SaslTest(unittest.TestCase):
         self.assertEqual(bytes(connection.receive(4)), b"\0\0\0\0")
         self.assertTrue(self.is_served(connection))
 
+    def test_request_right_behind_a_bare_token_is_served_only_after_a_login(self):
+        self.new_broker().start()
+        metadata = wire.request(wire.METADATA, 1, 7, wire.array([]))
+        accepted, refused = self.connect(), self.connect()
+        for connection, token in ((accepted, b"\0alice\0a"), (refused, b"\0alice\0wrong")):
+            self.assertEqual(secured.shake_hands(connection, "PLAIN", version=0), 0)
+            connection.socket.sendall(wire.sized(token) + metadata)
+        self.assertEqual(bytes(accepted.receive(4)), b"\0\0\0\0")
+        self.assertIn(struct.pack(">i", self.broker.port), bytes(accepted.answer(7)))
+        self.assertRaises(OSError, refused.receive, 1)
+
     def test_session_ends_unless_the_same_user_logs_in_again(self):
         self.new_broker(**{"connections.max.reauth.ms": 1500}).start()
         connection, idle = self.connect(), self.connect()

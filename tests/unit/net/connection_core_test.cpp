@@ -102,6 +102,28 @@ TEST_F(ConnectionCoreTest, ManyFramesInOneReadAreServedOneByOne) {
     EXPECT_EQ(sent().size(), 100U);
 }
 
+TEST_F(ConnectionCoreTest, ARequestMayArriveTogetherWithTheLastBareToken) {
+    core->set_framing(Framing::login_tokens);
+    Bytes bytes;
+    for (const std::string_view token : {"first", "last"}) {
+        append_integer(bytes, static_cast<std::int32_t>(token.size()));
+        append(bytes, bytes_of(token));
+    }
+    append(bytes, request_frame(metadata_key, 7));
+    feed(bytes);
+    for (const std::string_view token : {"first", "last"}) {
+        const auto next = core->next_request();
+        ASSERT_TRUE(next);
+        EXPECT_EQ(text_of(next->request.frame.view()), token);
+        EXPECT_FALSE(core->wants_read()) << "it is not known yet whether a token follows";
+        if (token == "last") core->set_framing(Framing::requests);
+        core->on_answer(next->sequence, {});
+    }
+    ASSERT_EQ(begin(), Ids{7});
+    EXPECT_EQ(requests[0].api_key, metadata_key);
+    EXPECT_TRUE(core->wants_read());
+}
+
 TEST_F(ConnectionCoreTest, AProduceBeginsWhileTheOneBeforeItIsUnanswered) {
     for (std::int32_t id = 1; id <= 3; ++id) {
         feed(request_frame(produce_key, id, {}, 3));
