@@ -33,6 +33,7 @@ READERS = {
     "tests/package/*": {"packages", "system"},
     "tests/release/release*.py": set(),
     "tests/release/schedule.py": set(),
+    "tests/sim/cluster.cpp": {"asan", "asan-build", "sim"},
     "tests/sim/mutants/*": set(),
     "tests/sim/operator/*": {"asan", "asan-build", "sim"},
     "tests/torture/*": {"torture"},

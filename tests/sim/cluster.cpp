@@ -392,8 +392,10 @@ class ClusterRun {
     }
 
     void until(std::string_view what, const std::function<bool()>& reached) {
+        // Heavy work outlasts the faults, and makes the machines up to 1,000 times slower.
+        const auto time_limit = time_to_recover * (1 + simulation_.work_weight() / 200);
         const auto outcome = simulation_.run_until([&] { return reached() || !model_.violation().empty(); },
-                                                   simulation_.now() + time_to_recover, most_events_of_cluster);
+                                                   simulation_.now() + time_limit, most_events_of_cluster);
         if (outcome != Simulation::Outcome::reached)
             model_.broken(
                 fmt::format("it did not come to pass that {}: {} of {} clients are done, {} of {} consumers, {} "
