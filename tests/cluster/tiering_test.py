@@ -119,13 +119,19 @@ class ReplicaTest(StoreTest):
             message = Site(cluster.bootstrap).rejects("topic", "create", "t", "-c", "remote.storage.enable=true")
             self.assertIn("broker 2 has no remote storage", message)
 
-    def test_first_copy_waits_until_all_brokers_see_one_store(self):
+    def start_with_unmounted_share(self, **settings):
+        """Node 1 sees the share. Node 2 sees an empty mount point."""
         share, mount_point = self.directory / "share", self.directory / "mount"
         share.mkdir()
         mount_point.mkdir()
-        cluster = Cluster(["broker,controller", "broker"], overrides=tiers.NODE | directory_settings(share))
+        cluster = Cluster(["broker,controller", "broker"], overrides=tiers.NODE | directory_settings(share) | settings)
         cluster.node(2).own_settings |= directory_settings(mount_point)
-        site = Site(self.enterContext(cluster).bootstrap)
+        return self.enterContext(cluster), share, mount_point
+
+    def test_first_copy_waits_until_all_brokers_see_one_store(self):
+        # Once there is a backup, node 2 writes no marker into the mount point.
+        cluster, share, mount_point = self.start_with_unmounted_share(**{"moldau.remote.backup.interval.ms": 0})
+        site = Site(cluster.bootstrap)
         tiers.create(site, "t", "--replica-assignment", "2")
         site.write("t", RECORDS, *tiers.SMALL_BATCHES)
         cluster.node(2).wait_for_log("no marker of broker 1")
@@ -134,6 +140,22 @@ class ReplicaTest(StoreTest):
         mount_point.symlink_to(share)
         tiers.wait_until_released(cluster.node(2).data / "t-0")
         self.assertEqual(list(hidden.glob("t-*")), [])
+        self.assertEqual(site.read("t"), RECORDS)
+
+    def test_store_without_the_backups_gets_no_marker(self):
+        cluster, share, mount_point = self.start_with_unmounted_share()
+        site = Site(cluster.bootstrap)
+        cluster.node(2).stop()
+        tiers.create(site, "first", "--replica-assignment", "1")
+        processes.wait_until(lambda: "backup.owner" in site.run("config", "describe", "--brokers"), "a backup")
+        cluster.node(2).start()
+        cluster.node(2).wait_for_log("has none of this cluster's backups")
+        hidden = mount_point.rename(self.directory / "hidden")
+        mount_point.symlink_to(share)
+        tiers.create(site, "t", "--replica-assignment", "2")
+        site.write("t", RECORDS, *tiers.SMALL_BATCHES)
+        tiers.wait_until_released(cluster.node(2).data / "t-0")
+        self.assertEqual([path for path in hidden.rglob("*") if path.is_file()], [])
         self.assertEqual(site.read("t"), RECORDS)
 
     def test_other_replica_copies_a_segment_that_is_damaged_at_the_leader(self):
