@@ -3,6 +3,7 @@
 // dead, but takes nothing from those answers.
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include <fmt/format.h>
@@ -153,7 +154,18 @@ class Follower final : public Role {
             update_due_ = now.monotonic + context.timing().fetch_timeout_ms;
             if (has_news_of_itself(context)) return update_request(context);
         }
-        return fetching_ ? snapshot_request(context) : next_fetch(context);
+        if (fetching_) return snapshot_request(context);
+        return asks_for_end_ ? fetch_beyond_end(context) : next_fetch(context);
+    }
+
+    // The leader responds that the logs diverge at its own end.
+    Request fetch_beyond_end(const Context& context) const {
+        auto request = rpc::fetch_request(context, election_.epoch, no_offset);
+        request.replica_state.replica_id = no_node;  // this is not its progress
+        auto& partition = request.topics.front().partitions.front();
+        partition.fetch_offset = Offset(std::numeric_limits<std::int64_t>::max());
+        partition.last_fetched_epoch = election_.epoch;
+        return request;
     }
 
     // The first fetch after a start repeats a committed batch, because voters on old volumes may have used the same
@@ -223,6 +235,10 @@ class Follower final : public Role {
     bool take(Context& context, const protocol::FetchResponse::PartitionData& answer) {
         LocalLog& log = context.log();
         if (answer.error_code != protocol::ErrorCode::none) return refused(context, answer.error_code);
+        if (std::exchange(asks_for_end_, false) && answer.diverging_epoch.epoch == election_.epoch) {
+            recovery_target_ = answer.diverging_epoch.end_offset;
+            return true;
+        }
         if (answer.diverging_epoch.epoch >= LeaderEpoch(0))
             return truncate(context, {answer.diverging_epoch.epoch, answer.diverging_epoch.end_offset});
         const bool was_at_end = asked_from_ == log.end();
@@ -237,9 +253,8 @@ class Follower final : public Role {
             matching_end_ = log.end();
         }
         leaders_high_watermark_ = std::max(leaders_high_watermark_, answer.high_watermark);
-        const bool is_leaders_end = was_at_end && answer.records.size_bytes() == 0;
-        if (was_counted_ && is_leaders_end && answer.high_watermark != no_offset && recovery_target_ == no_offset)
-            recovery_target_ = std::max(log.end(), answer.high_watermark);
+        const bool lacks_target = context.recovery() != RecoveryState::none && recovery_target_ == no_offset;
+        asks_for_end_ = lacks_target && was_counted_ && answer.high_watermark != no_offset;
         return is_good;
     }
 
@@ -335,9 +350,10 @@ class Follower final : public Role {
 
     MonotonicMs next_probe_{0};
     bool was_counted_ = false;  ///< the last request carried this replica's id
-    /// The end of the leader's log, as shown by a response without records. The high watermark is not enough: a fetch
-    /// from before a loss can reach the leader late, and make it commit any record that it had sent by then.
+    /// The end of the leader's log when this replica asked for it. The high watermark is not enough: a fetch from
+    /// before a loss can reach the leader late, and make it commit any record that it had sent by then.
     Offset recovery_target_ = no_offset;
+    bool asks_for_end_ = false;  ///< the next fetch is for recovery_target_
 
     Offset asked_from_ = no_offset;
     bool asked_others_ = false;

@@ -179,5 +179,21 @@ class HandoverTest(unittest.TestCase):
                 self.assertEqual((waiting.result(), stopping.result()), (0, 0))
 
 
+class LostVolumeTest(unittest.TestCase):
+    def test_voter_recovers_from_a_leader_of_kafka(self):
+        cluster = Cluster(target="mixed")
+        cluster.node(3).program = cluster.node(2).program
+        with cluster:
+            voter = cluster.node(1)
+            voter.kill()
+            cluster.replace_disk(voter)
+            voter.start()
+            voter.wait_for_log("has recovered")
+            cluster.node(2).kill()
+            cluster.node(3).kill()
+            cluster.node(3).start()
+            self.assertIn(cluster.wait_for_controller().id, (1, 3))  # A majority needs the recovered voter.
+
+
 if __name__ == "__main__":
     rig.main()

@@ -169,8 +169,7 @@ void RaftDriver::fill(raft::Response& response, const raft::LogRead& read) {
     } else if (!slice && !is_shortage(slice.error())) {
         fail_with(slice.error());
     }
-    // The follower asks again. Without an error, a response without records would mean that it has the whole log.
-    if (bytes.empty()) partition.error_code = protocol::ErrorCode::unknown_server_error;
+    // A follower that gets nothing asks again.
     partition.records = protocol::Records::own(bytes);
 }
 

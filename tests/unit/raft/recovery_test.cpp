@@ -41,6 +41,17 @@ class RecoveryTest : public QuorumTest {
         only(response).current_leader.leader_id = leader;
         answer(next_fetch(voter), response);
     }
+    /// Responds as the leader of epoch 5 to the fetch that asks where its log ends.
+    void report_end(Offset end) {
+        const Message fetch = next_fetch(second);
+        const auto& asked = only(body<protocol::FetchRequest>(fetch));
+        EXPECT_EQ(sender_of(fetch), no_node);
+        EXPECT_GT(asked.fetch_offset, end);
+        EXPECT_EQ(asked.last_fetched_epoch, LeaderEpoch(5));
+        auto response = fetched(LeaderEpoch(5), Offset(2));
+        only(response).diverging_epoch = {LeaderEpoch(5), end};
+        answer(fetch, response);
+    }
     void follow_second(int epoch) {
         sent.clear();
         ask(begin_epoch(second, LeaderEpoch(epoch)));
@@ -130,9 +141,9 @@ TEST_F(RecoveryTest, FetchesAreNotCountedUntilAllEpochsAreHeard) {
     EXPECT_EQ(sender_of(counted), self.id);
     EXPECT_EQ(only(body<protocol::FetchRequest>(counted)).high_watermark, no_offset) << "it has not recovered";
     answer(counted, fetched(LeaderEpoch(5), Offset(4), batch(Offset(2), LeaderEpoch(5))));
+    report_end(Offset(4));
     EXPECT_EQ(core->recovery(), RecoveryState::log_lost);
     answer(next_fetch(second), fetched(LeaderEpoch(5), Offset(4), batch(Offset(3), LeaderEpoch(5))));
-    answer(next_fetch(second), fetched(LeaderEpoch(5), Offset(4)));
     EXPECT_EQ(core->recovery(), RecoveryState::none);
     EXPECT_EQ(only(body<protocol::FetchRequest>(next_fetch(second))).high_watermark, Offset(4));
 }
@@ -147,9 +158,11 @@ TEST_F(RecoveryTest, RecoveryIncludesUncommittedRecords) {
     const Message counted = next_fetch(second);
     ASSERT_EQ(sender_of(counted), self.id);
     answer(counted, fetched(LeaderEpoch(5), Offset(2), batch(Offset(3), LeaderEpoch(5))));
+    report_end(Offset(6));
     answer(next_fetch(second), fetched(LeaderEpoch(5), Offset(2), batch(Offset(4), LeaderEpoch(5))));
     EXPECT_EQ(core->recovery(), RecoveryState::log_lost) << "a late fetch from before the loss may acknowledge more";
-    answer(next_fetch(second), fetched(LeaderEpoch(5), Offset(2)));
+    // The leader keeps writing, so no response is ever empty.
+    answer(next_fetch(second), fetched(LeaderEpoch(5), Offset(2), batch(Offset(5), LeaderEpoch(5), 2)));
     EXPECT_EQ(core->recovery(), RecoveryState::none);
 }
 
