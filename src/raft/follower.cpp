@@ -158,14 +158,19 @@ class Follower final : public Role {
         return asks_for_end_ ? fetch_beyond_end(context) : next_fetch(context);
     }
 
+    // Moves a fetch to another offset. It then carries no id, because the leader must not count it as progress.
+    static Request uncounted(protocol::FetchRequest request, Offset offset, LeaderEpoch last_fetched_epoch) {
+        request.replica_state.replica_id = no_node;
+        auto& partition = request.topics.front().partitions.front();
+        partition.fetch_offset = offset;
+        partition.last_fetched_epoch = last_fetched_epoch;
+        return request;
+    }
+
     // The leader responds that the logs diverge at its own end.
     Request fetch_beyond_end(const Context& context) const {
-        auto request = rpc::fetch_request(context, election_.epoch, no_offset);
-        request.replica_state.replica_id = no_node;  // this is not its progress
-        auto& partition = request.topics.front().partitions.front();
-        partition.fetch_offset = Offset(std::numeric_limits<std::int64_t>::max());
-        partition.last_fetched_epoch = election_.epoch;
-        return request;
+        return uncounted(rpc::fetch_request(context, election_.epoch, no_offset),
+                         Offset(std::numeric_limits<std::int64_t>::max()), election_.epoch);
     }
 
     // The first fetch after a start repeats a committed batch, because voters on old volumes may have used the same
@@ -175,11 +180,8 @@ class Follower final : public Role {
         const bool hides = context.recovery() != RecoveryState::none && context.may_acknowledge();
         auto request = rpc::fetch_request(context, election_.epoch, hides ? no_offset : leaders_high_watermark_);
         if (!context.unverified()) return request;
-        request.replica_state.replica_id = no_node;  // this is not its progress
-        auto& partition = request.topics.front().partitions.front();
-        partition.fetch_offset = context.unverified()->base_offset;
-        partition.last_fetched_epoch = context.log().epochs().before(partition.fetch_offset);
-        return request;
+        const Offset offset = context.unverified()->base_offset;
+        return uncounted(std::move(request), offset, context.log().epochs().before(offset));
     }
 
     bool verify(Context& context, const protocol::FetchResponse::PartitionData& response) const {
