@@ -166,6 +166,26 @@ class Nodes(SandboxCase):
         read = self.moldau("consume", "orders", "--from-beginning", "-e", "-b", sandbox["bootstrap_servers"])
         self.assertEqual(sorted(read.stdout.split()), sorted(written))
 
+    def test_started_node_leads_its_partitions_again_unless_rebalancing_is_off(self):
+        for flags, leads_again in (([], True), (["--override", "auto.leader.rebalance.enable=False"], False)):
+            sandbox = self.start("--nodes", 3, "--topic", "orders:3", *flags)
+            self.environment["MOLDAU_SANDBOX"] = sandbox["variables"]["MOLDAU_SANDBOX"]
+            self.moldau("sandbox", "kill", 2)
+            self.moldau("sandbox", "start", 2)
+            for node in sandbox["nodes"]:
+                for name in ("orders", "__consumer_offsets"):
+                    (topic,) = self.query("topic", "describe", name, "-b", node["address"])
+                    leaders = [each["leader"] for each in topic["partitions"]]
+                    self.assertEqual(2 in leaders, leads_again, f"{name} on node {node['id']} with {flags}")
+
+    def test_start_of_a_drained_node_does_not_wait_for_it_to_lead(self):
+        servers = self.start("--nodes", 3, "--topic", "orders:3")["bootstrap_servers"]
+        self.moldau("cluster", "drain", 2, "-b", servers)
+        self.moldau("sandbox", "kill", 2)
+        self.moldau("sandbox", "start", 2)
+        (topic,) = self.query("topic", "describe", "orders", "-b", servers)
+        self.assertNotIn(2, [each["leader"] for each in topic["partitions"]])
+
     def test_commands_at_the_same_time_all_succeed(self):
         self.start("--nodes", 5)
         for commands in ((("kill", 1), ("stop", 4), ("kill", 5)), (("start", 1), ("start", 4), ("start", 5))):

@@ -6,6 +6,7 @@
 #include <fmt/ranges.h>
 
 #include <moldau/base/number.h>
+#include <moldau/config/config_def.h>
 
 namespace moldau::cli {
 namespace {
@@ -84,6 +85,10 @@ Properties sandbox_settings(const SandboxRun& asked, const SandboxState& state, 
     }
     for (const auto& [key, value] : asked.overrides) settings[key] = value;
     return settings;
+}
+
+bool sandbox_rebalances_leaders(const SandboxRun& asked) {
+    return metadata::parse_boolean(property_of(asked.overrides, "auto.leader.rebalance.enable", "true"));
 }
 
 Result<> check_sandbox_overrides(const SandboxRun& asked) {

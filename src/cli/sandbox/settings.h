@@ -12,6 +12,9 @@ namespace moldau::cli {
 Properties sandbox_settings(const SandboxRun& asked, const SandboxState& state, const SandboxNode& node,
                             Properties secured);
 
+/// Returns false if an override turns auto.leader.rebalance.enable off.
+bool sandbox_rebalances_leaders(const SandboxRun& asked);
+
 /// Rejects the overrides that would keep the sandbox from finding its nodes or their data.
 Result<> check_sandbox_overrides(const SandboxRun& asked);
 

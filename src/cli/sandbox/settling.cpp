@@ -1,11 +1,13 @@
 #include "sandbox/settling.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include <fmt/ranges.h>
 
 #include <moldau/cli/posix_environment.h>
+#include <moldau/client/admin/move_requests.h>
 #include <moldau/client/net_connector.h>
 #include <moldau/protocol/messages/find_coordinator.h>
 #include <moldau/protocol/messages/init_producer_id.h>
@@ -38,6 +40,19 @@ bool has_settled(const SandboxState& state, const PartitionInfo& partition) {
     return running.contains(partition.leader) && std::ranges::is_permutation(partition.isr, running);
 }
 
+using PartitionLeaders = std::map<TopicPartition, NodeId>;
+
+/// Returns the leader of each partition whose first replica is in sync, but does not lead.
+PartitionLeaders find_interim_leaders(const ClusterInfo& view) {
+    PartitionLeaders leaders;
+    for (const auto& [name, topic] : view.topics)
+        for (const auto& [index, partition] : topic.partitions)
+            if (partition.leader != no_node && partition.leader != partition.replicas.front() &&
+                std::ranges::count(partition.isr, partition.replicas.front()) > 0)
+                leaders.emplace(TopicPartition{name, index}, partition.leader);
+    return leaders;
+}
+
 class Settler {
  public:
     Settler(const Settling& settling, OnlineWorld& world, Connector& connector)
@@ -57,6 +72,7 @@ class Settler {
         MOLDAU_CO_CHECK(co_await repeat(&Settler::check_services));
         if (!settling_.topics.empty()) MOLDAU_CO_CHECK(co_await repeat(&Settler::create_missing_topics));
         if (!settling_.needs_coordinators) co_return Outcome<>();
+        if (settling_.state.rebalances_leaders) MOLDAU_CO_CHECK(co_await repeat(&Settler::elect_preferred_leaders));
         MOLDAU_CO_CHECK(co_await repeat(&Settler::find_coordinators));
         MOLDAU_CO_CHECK(co_await repeat(&Settler::check_views));
         co_return co_await repeat(&Settler::check_coordinators);
@@ -112,6 +128,11 @@ class Settler {
             for (const std::string& topic : expected_topics_)
                 if (session->topic(topic) == nullptr)
                     co_return not_yet(fmt::format("node {} does not know the topic {}", node->id, topic));
+            for (const auto& [partition, leader] : find_interim_leaders(session->cluster()))
+                if (const auto replaced = replaced_leaders_.find(partition);
+                    replaced != replaced_leaders_.end() && replaced->second == leader)
+                    co_return not_yet(fmt::format("node {} does not know the new leader of {}-{}", node->id,
+                                                  partition.topic, partition.partition));
         }
         co_return Outcome<>();
     }
@@ -135,6 +156,19 @@ class Settler {
             if (result.is_done() || result.error == ErrorCode::topic_already_exists) continue;
             co_return rejected(result.error, result.failure().message);
         }
+        co_return Outcome<>();
+    }
+
+    /// Otherwise the controller does this a few seconds later, and moves leaders and coordinators during the next test.
+    Task<Outcome<>> elect_preferred_leaders() {
+        Session& session = *running_.front().session;
+        PartitionLeaders leaders = find_interim_leaders(session.cluster());
+        TopicPartitionSet partitions;
+        for (const auto& [partition, leader] : leaders) partitions.insert(partition);
+        MOLDAU_CO_TRY(refusals, co_await client::elect_leaders(session, partitions, client::Election::preferred));
+        // The controller may keep a leader, for example because the first replica is on a drained broker.
+        for (const auto& [partition, refusal] : refusals) leaders.erase(partition);
+        replaced_leaders_ = std::move(leaders);
         co_return Outcome<>();
     }
 
@@ -188,6 +222,7 @@ class Settler {
     const runtime::TimePoint deadline_;
     std::vector<RunningNode> running_;
     std::set<std::string> expected_topics_;
+    PartitionLeaders replaced_leaders_;  ///< by elect_preferred_leaders; a view that still has one is stale
     bool is_outdated_ = false;
 };
 

@@ -4,6 +4,7 @@
 // - the active brokers are exactly the running nodes;
 // - each partition has a running leader, unless one of its replicas is down, and exactly its running replicas are in
 //   sync;
+// - no leader is about to move back to its preferred replica;
 // - the coordinators have loaded their groups and transactions, and producers get their ids at once.
 
 #include <functional>

@@ -69,7 +69,7 @@ std::map<std::string, std::string> SandboxState::variables() const {
 std::string SandboxState::encode() const {
     std::ostringstream text;
     text << program_version << ' ' << std::quoted(control_directory) << ' ' << std::quoted(directory) << ' '
-         << std::quoted(cluster_id) << ' ' << is_secure << ' ' << is_ready;
+         << std::quoted(cluster_id) << ' ' << is_secure << ' ' << rebalances_leaders << ' ' << is_ready;
     for (const SandboxNode& node : nodes)
         text << fmt::format("\n{} {} {} {} {} {} {} {}", node.id, static_cast<int>(node.state), node.process, node.port,
                             node.controller_port, node.metrics_port, node.registry_port, node.console_port);
@@ -83,7 +83,7 @@ Result<SandboxState> SandboxState::decode(std::string_view text) {
         return fail(Errc::unsupported, fmt::format("the sandbox runs Moldau {}; use that release's program", version));
     SandboxState state;
     words >> std::quoted(state.control_directory) >> std::quoted(state.directory) >> std::quoted(state.cluster_id) >>
-        state.is_secure >> state.is_ready;
+        state.is_secure >> state.rebalances_leaders >> state.is_ready;
     SandboxNode node;
     int node_state = 0;
     while (words >> node.id >> node_state >> node.process >> node.port >> node.controller_port >> node.metrics_port >>

@@ -42,6 +42,7 @@ struct SandboxState {
     std::string directory;  ///< of data, settings and logs
     std::string cluster_id;
     bool is_secure = false;
+    bool rebalances_leaders = true;  ///< auto.leader.rebalance.enable
     bool is_ready = false;
     std::vector<SandboxNode> nodes;  ///< their ids count from 1
 

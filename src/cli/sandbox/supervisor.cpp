@@ -214,6 +214,7 @@ Result<int> supervise(Environment& environment, const SandboxRun& asked, OutputF
                        .directory = kept ? kept->path() : control_directory,
                        .cluster_id = {},
                        .is_secure = asked.is_secure,
+                       .rebalances_leaders = sandbox_rebalances_leaders(asked),
                        .nodes = ports.nodes};
     MOLDAU_CHECK(check_sandbox_directory(asked, state));
     posix::remove_abandoned_directories(sandbox_directory_prefix);
