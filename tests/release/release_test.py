@@ -148,6 +148,14 @@ class ReleaseTest(unittest.TestCase):
         (self.root / "build/fixed").touch()
         self.assertEqual(self.release(parts), (0, ["hangs", "last"]))
 
+    def test_interrupted_part_names_the_scripts_that_failed_in_its_last_run(self):
+        self.addCleanup(signal.signal, signal.SIGINT, signal.signal(signal.SIGINT, signal.default_int_handler))
+        self.release([part("suite", command="echo 'FAILED   earlier (1.0 s)'; false")])
+        parts = [part("suite", command=f"echo 'FAILED   groups (1.0 s)'; kill -INT {os.getpid()}; sleep 600")]
+        self.release(parts)
+        self.release(parts, "--status")
+        self.assertRegex(self.output, "suite +interrupted on .*; failures: groups; see")
+
 
 if __name__ == "__main__":
     unittest.main()

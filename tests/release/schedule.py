@@ -7,6 +7,7 @@ import enum
 import hashlib
 import json
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -90,12 +91,21 @@ class Ledger:
     def log_of(self, part):
         return self.folder / f"{part.name}.log"
 
+    def _failed_scripts(self, part):
+        """Returns the names that the part's last run has reported as failed, also if that run has not ended."""
+        log = self.log_of(part)
+        text = log.read_text(errors="replace") if log.exists() else ""
+        last_run = re.split(r"(?m)^== .*, commit [0-9a-f]{8}: ", text)[-1]
+        return sorted(set(re.findall(r"(?m)^FAILED   ([^\s;]+)", last_run)))
+
     def describe(self, part):
         result = self._results.get(part.name)
         if not result:
             return f"{part.name:<12}not run"
         line = f"{part.name:<12}{result['outcome']} on {result['commit'][:8]} after {result['minutes']:.0f} min"
         if result["outcome"] != "passed":
+            if failed := self._failed_scripts(part):
+                line += f"; failures: {', '.join(failed)}"
             return f"{line}; see {self.log_of(part).relative_to(self.root)}"
         return line if self.has_passed(part) else f"{line}; the files have changed since"
 
