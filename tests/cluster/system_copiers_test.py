@@ -197,7 +197,9 @@ class CopiersTest(unittest.TestCase):
                 cluster_.wait_until_in_sync()
 
     def test_copies_are_exact_in_spite_of_kills(self):
-        settings = {**rig.SHORT_SESSIONS, "group.min.session.timeout.ms": 1000}
+        # librdkafka's send_offsets_to_transaction hangs if the coordinator that it knows has left the cluster.
+        # The end of an idle connection resumes the call (docs/concepts/guarantees.md).
+        settings = {**rig.SHORT_SESSIONS, "group.min.session.timeout.ms": 1000, "connections.max.idle.ms": 20_000}
         with cluster.Cluster(target=rig.target, overrides=settings) as cluster_:
             pairs = []
             for library in LIBRARIES:
