@@ -141,6 +141,28 @@ class OriginTest(WholeBackups):
         site.run(*self.restore, "--execute")
         self.assertEqual(site.read("t"), [*RECORDS, *MORE, "last"])
 
+    def test_restore_leaves_out_segments_of_a_clone_that_wrote_no_backup(self):
+        tiers.create(self.old, "t", segment_ms=200)
+        self.back_up("t")
+        self.await_copies(self.old_node, "t", len(RECORDS))
+        copy = self.copy_disk()
+        # The original's metadata stays ahead, so the clone recognises it before it writes a backup.
+        self.old.run("topic", "create", "wide", "--partitions", 200)
+        self.back_up("t", MORE)
+        settings = SETTINGS | self.settings | self.store
+        # Without backups, the clone does not notice the original.
+        without_backups = {"moldau.remote.backup.interval.ms": 0, backups.RECORDS_KEY: "false"}
+        with MoldauBroker(copy, overrides=settings | without_backups) as clone:
+            Site(clone.address).write("t", OTHER, *tiers.SMALL_BATCHES)
+            self.await_copies(clone, "t", len(RECORDS + OTHER))
+        self.enterContext(MoldauBroker(copy, overrides=settings))
+        backups.wait_for(self.root, lambda each: "foreign_segments" in json.dumps(each), "the clone's segments")
+        processes.wait_until(lambda: not list(self.root.glob("moldau/*/clone")), "the removal of the notice")
+        self.old_node.kill()
+        _, site, _ = self.start()
+        site.run(*self.restore, "--execute")
+        self.assertEqual(site.read("t"), RECORDS + MORE)
+
 
 class PlanTest(WholeBackups):
     def begin_restore(self, site):

@@ -111,6 +111,8 @@ struct Backup {
     std::int64_t left_out_count = 0;
     std::optional<WriterStamp> writer{};
     Timestamp forked_at = no_timestamp;  ///< earlier backups are of another history, whose disks were replaced
+    /// When a clone's backup or notice was last seen. It is set while the writer looks for that clone's segments.
+    Timestamp clone_seen_at = no_timestamp;
 
     /// Returns "orders-0" and so on.
     std::vector<std::string> lagging_partitions() const;

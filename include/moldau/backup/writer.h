@@ -92,8 +92,11 @@ class Writer {
 
     /// Takes the newest backup as the one to continue.
     runtime::Task<client::Outcome<>> begin(const RoundOptions& options, RoundReport& report);
-    /// Fails if a backup of another history has appeared, and this cluster is the clone.
-    client::Outcome<> judge_other_writers(const RoundOptions& options, RoundReport& report);
+    /// Fails if a backup of another history has appeared, and this cluster is the clone. Notes in `next` if
+    /// another cluster is a clone of this one.
+    client::Outcome<> judge_other_writers(const RoundOptions& options, Backup& next, RoundReport& report);
+    /// Tells the original that this clone may have copied segments. A clone often stops before its first backup.
+    runtime::Task<> leave_clone_notice(RoundReport& report);
     runtime::Task<client::Outcome<>> find_foreign_segments(const RoundOptions& options, Backup& next,
                                                            RoundReport& report);
 
@@ -118,6 +121,7 @@ class Writer {
     std::optional<Backup> last_;           ///< that was made or loaded; the next one continues its extents
     std::optional<Timestamp> last_name_;   ///< if this writer has stored it
     PackSizes stored_packs_;               ///< by the last listing
+    bool has_clone_notice_ = false;        ///< likewise
     std::optional<Timestamp> busy_since_;  ///< the first of the rounds that have followed each other without a pause
     std::map<Timestamp, runtime::TimePoint> trial_names_;  ///< of the backups written before the clock was trusted
     std::vector<WriterStamp> other_writers_;               ///< of backups that have appeared in the last listing

@@ -298,6 +298,7 @@ void write_circumstances(Json& json, const Backup& backup) {
         json.bytes_field("address", bytes_of(writer->address)).end_object();
     }
     if (backup.forked_at != no_timestamp) json.field("forked_at", backup.forked_at.value());
+    if (backup.clone_seen_at != no_timestamp) json.field("clone_seen_at", backup.clone_seen_at.value());
     if (!backup.unfinished.empty()) {
         json.key("unfinished").begin_array();
         for (const auto& [name, origin] : backup.unfinished)
@@ -323,6 +324,7 @@ Result<> read_circumstances(const boost::json::value& root, Backup& backup) {
         backup.writer->renewal_ms = integer_member(*writer, "renewal_ms").value_or(0);
     }
     backup.forked_at = Timestamp(integer_member(root, "forked_at").value_or(no_timestamp.value()));
+    backup.clone_seen_at = Timestamp(integer_member(root, "clone_seen_at").value_or(no_timestamp.value()));
     for (const boost::json::value& topic : elements_in(root, "unfinished")) {
         MOLDAU_TRY(name, bytes_in(topic, "name"));
         MOLDAU_TRY(origin, bytes_in(topic, "backup"));

@@ -87,6 +87,7 @@ Task<RoundReport> Writer::run_round(RoundOptions options) {
         report.problem = done.error().message;
         report.has_more = false;
     }
+    if (report.is_clone) co_await leave_clone_notice(report);
     if (!report.has_more) busy_since_.reset();
     has_completed_ = has_completed_ || report.problem.empty();
     if (const auto complete = series_.newest_complete(); complete && !has_completed_)
@@ -113,7 +114,10 @@ Task<Outcome<>> Writer::try_round(const RoundOptions& options, RoundReport& repo
     }
     busy_since_ = std::min(busy_since_.value_or(round_start), round_start);
     MOLDAU_CO_TRY(next, co_await collect(options, report));
-    if (lists_segments_) MOLDAU_CO_CHECK(co_await find_foreign_segments(options, next, report));
+    if (lists_segments_ || next.clone_seen_at != no_timestamp)
+        MOLDAU_CO_CHECK(co_await find_foreign_segments(options, next, report));
+    // A clone copies segments until its next round sees this cluster's backup. A renewal leaves it many rounds.
+    if (began.is_trusted && round_start - next.clone_seen_at > options.renewal_ms) next.clone_seen_at = no_timestamp;
     if (!options.is_still_writer()) co_return Outcome<>();
     const std::optional<DeletedSegmentsByTopic> deleted = options.deleted_segments();
     const GuardedClock::Reading time = options.read_clock();
@@ -125,7 +129,7 @@ Task<Outcome<>> Writer::try_round(const RoundOptions& options, RoundReport& repo
     next.writer->started_at = started_at_;
     next.writer->renewal_ms = options.renewal_ms;
     MOLDAU_CO_CHECK(co_await with_store(report, [&] { return read_series(delay_ms, now); }));
-    MOLDAU_CO_CHECK(judge_other_writers(options, report));
+    MOLDAU_CO_CHECK(judge_other_writers(options, next, report));
     const Outcome<> stored =
         co_await with_store(report, [&] { return store_backup(std::move(next), deleted, delay_ms, now, report); });
     if (last_name_ && !time.is_trusted) trial_names_.try_emplace(*last_name_, steady_now);
@@ -161,7 +165,8 @@ Task<Outcome<>> Writer::begin(const RoundOptions& options, RoundReport& report) 
     co_return Outcome<>();
 }
 
-Outcome<> Writer::judge_other_writers(const RoundOptions& options, RoundReport& report) {
+Outcome<> Writer::judge_other_writers(const RoundOptions& options, Backup& next, RoundReport& report) {
+    bool has_clone = has_clone_notice_;
     for (const WriterStamp& writer : std::exchange(other_writers_, {})) {
         const std::optional<Kinship> kinship = options.kinship_of(writer);
         if (!kinship || kinship == Kinship::own) continue;
@@ -174,10 +179,19 @@ Outcome<> Writer::judge_other_writers(const RoundOptions& options, RoundReport& 
             "a clone of this cluster at {} has written a backup; the clone stops writing once it sees this cluster's "
             "next backup",
             writer.address);
-        other_history_ = Timestamp(0);
-        lists_segments_ = true;
+        has_clone = true;
     }
+    if (!has_clone) return {};
+    other_history_ = Timestamp(0);
+    next.clone_seen_at = options.read_clock().earliest;
     return {};
+}
+
+Task<> Writer::leave_clone_notice(RoundReport& report) {
+    const std::string key = store_.prefix + clone_notice_key(owner_);
+    const Outcome<> left = co_await with_store(
+        report, [&] { return store_.objects->put_short_lived(key, objects::Content::of(bytes_of("clone\n"))); });
+    if (!left) log::warn("this clone cannot tell the original cluster about itself: {}", left.error().message);
 }
 
 // A copy is recorded before its upload, so the listing comes first.
@@ -206,7 +220,7 @@ Task<Outcome<>> Writer::find_foreign_segments(const RoundOptions& options, Backu
 // The order makes the backup consistent. A record is deleted after its group has committed, and is committed before.
 // So the starts of the logs are read before the offsets of the groups, and their ends afterwards.
 Task<Outcome<Backup>> Writer::collect(const RoundOptions& options, RoundReport& report) {
-    Backup next{.cluster_id = cluster_id_, .forked_at = last_->forked_at};
+    Backup next{.cluster_id = cluster_id_, .forked_at = last_->forked_at, .clone_seen_at = last_->clone_seen_at};
     MOLDAU_CO_TRY(cluster, co_await reader_->read_topics(options, next));
     RecordRound records(session_, owner_, cluster, options, *last_, next);
     const bool has_surveyed_all = co_await records.survey(!has_compared_);
@@ -280,6 +294,7 @@ Result<> Writer::correct_names(Timestamp now, runtime::TimePoint steady_now) {
 Result<> Writer::read_series(std::int64_t delay_ms, Timestamp now) {
     MOLDAU_TRY(listed, list_objects());
     stored_packs_ = listed.packs;
+    has_clone_notice_ = listed.has_clone_notice;
     // Another writer has added it, which may be a clone.
     if (!listed.backups.empty() && !series_.contains(*listed.backups.rbegin())) {
         const Timestamp time = *listed.backups.rbegin();
@@ -322,6 +337,8 @@ Result<> Writer::store_backup(Backup next, const std::optional<DeletedSegmentsBy
     MOLDAU_CHECK(put_and_read_back(text, name, report));
     series_.add(name.time, &*last_);
     last_name_ = name.time;
+    // The backup now says that there was a clone.
+    if (has_clone_notice_) MOLDAU_CHECK(store_.objects->remove(store_.prefix + clone_notice_key(owner_)));
     return {};
 }
 

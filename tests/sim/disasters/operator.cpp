@@ -205,6 +205,20 @@ class Survivor {
         return image && image->find_config({metadata::ResourceType::broker, ""}, metadata::clone_key) != nullptr;
     }
 
+    /// A restore tells the clone's segments from the original's only if the original's backup names them.
+    Task<> expect_foreign_segments(Tenant& clone) {
+        std::vector<tiering::SegmentName> copied;
+        for (const auto& [segment, process] : grounds_.store.copiers())
+            for (const SimNode* node : clone.site().deployment.nodes())
+                if (node->incarnation() == process) copied.push_back(segment);
+        co_await main_->await_backup();
+        const backup::Backup& newest = main_->newest_backup()->content;
+        for (const tiering::SegmentName& segment : copied)
+            grounds_.expect(newest.topics.at(segment.topic).foreign_segments.contains(segment.id),
+                            fmt::format("the backup does not name the clone's segment {}", segment.stem()));
+        grounds_.simulation.count("store: copies of a clone", copied.size());
+    }
+
     Task<> start_clone() {
         begin_step("start a clone");
         co_await main_->await_backup();
@@ -219,7 +233,8 @@ class Survivor {
             grounds_.expect(!is_marked_as_clone(*main_), "the original takes itself for a clone");
         }
         co_await work(clone);
-        co_await (random_.coin() ? undo_deletion() : main_->await_backup());
+        co_await expect_foreign_segments(clone);
+        if (random_.coin()) co_await undo_deletion();
         co_await halt(clone);
     }
 

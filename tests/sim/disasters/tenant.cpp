@@ -174,13 +174,18 @@ Task<> Tenant::remove(std::string topic) {
     co_await settle();
 }
 
-bool Tenant::is_backed_up(Offset mark) const {
+const WrittenBackup* Tenant::newest_backup() const {
     const auto& backups = grounds_.store.backups();
     const auto newest = std::ranges::find_if(backups | std::views::reverse, [&, own = owner()](const auto& each) {
         return each.first.owner == own && grounds_.store.objects().contains(each.first.key());
     });
-    if (newest == backups.rend() || !newest->second.content.is_complete()) return false;
-    const backup::Backup& backup = newest->second.content;
+    return newest == backups.rend() ? nullptr : &newest->second;
+}
+
+bool Tenant::is_backed_up(Offset mark) const {
+    const WrittenBackup* newest = newest_backup();
+    if (newest == nullptr || !newest->content.is_complete()) return false;
+    const backup::Backup& backup = newest->content;
     if (!backup.groups.contains(marking_group)) return false;
     const auto& marks = backup.groups.at(marking_group).offsets;
     const std::string& first = holdings.begin()->first;

@@ -37,6 +37,8 @@ class Tenant {
 
     Site& site() { return site_; }
     TopicId owner() const;
+    /// Returns null if the store has no backup of this owner.
+    const WrittenBackup* newest_backup() const;
     /// Drops the connections. Requires: no call is in flight.
     void reconnect();
 

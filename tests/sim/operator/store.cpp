@@ -14,6 +14,7 @@ class PlainStore::Access final : public StoreAccess, public std::enable_shared_f
     Access(PlainStore& store, Incarnation process) : store_(store), process_(process) {}
 
     std::string name() const override { return "simulated store"; }
+    Incarnation process() const { return process_; }
 
     /// A round lists the store once, between its reading and its writing.
     Timestamp round_start() const { return previous_listing_; }
@@ -121,6 +122,7 @@ void PlainStore::write(const std::string& key, Bytes bytes, Access& writer) {
         MOLDAU_ASSERT(manifest.has_value());
         simulation_.count("store: copies");
         segment_ends_[name->segment] = manifest->end;
+        copiers_.insert_or_assign(name->segment, writer.process());
     }
     lost_.erase(key);
     objects_[key] = std::move(bytes);

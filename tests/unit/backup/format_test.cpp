@@ -59,6 +59,7 @@ TEST(Backup, OptionalMembersAreWrittenAndReadAgain) {
     backup.left_out_count = 7;
     backup.writer = {NodeId(1), Uuid::from_halves(3, 4), Offset(9), "host:9092", Timestamp(5), Timestamp(6)};
     backup.forked_at = Timestamp(900);
+    backup.clone_seen_at = Timestamp(950);
     EXPECT_TRUE(parse_backup(write_backup(backup)).value() == backup);
 }
 
