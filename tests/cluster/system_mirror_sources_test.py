@@ -35,6 +35,12 @@ ONE_BROKER = {
 }
 
 
+def count_brokers(port):
+    """Returns the number of brokers in a Metadata response of version 1, which begins with their array."""
+    with wire.Connection(port) as connection:
+        return int.from_bytes(connection.call(wire.METADATA, 1, wire.array([]))[:4], "big")
+
+
 class Reader:
     """The only member of a group, which may start several times. `seen` counts each (partition, offset)."""
 
@@ -152,7 +158,10 @@ class MirrorSourcesTest(unittest.TestCase):
             "log.cleaner.dedupe.buffer.size": 4 << 20,
         }
         file = secured.write_properties(self.directory / "server.cfg", {**settings, **ONE_BROKER})
-        self.start("kafka", [*java, "kafka.Kafka", file]).wait_until_it_answers(port)
+        kafka = self.start("kafka", [*java, "kafka.Kafka", file])
+        kafka.wait_until_it_answers(port)
+        # This release answers before it knows of itself, and refuses new topics until then.
+        processes.wait_until(lambda: count_brokers(port), "a broker in Kafka's metadata", server=kafka)
         self.move_in(f"127.0.0.1:{port}", "--source", f"127.0.0.1:{port}")
 
     def test_from_3_9(self):
