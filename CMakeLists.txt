@@ -1,12 +1,5 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 
-# The default compiler of many systems is too old (cmake/Compiler.cmake).
-if(NOT DEFINED CMAKE_CXX_COMPILER AND NOT DEFINED ENV{CXX})
-  find_program(MOLDAU_CLANG NAMES clang++-19 clang++-20 clang++-21 clang++)
-  if(MOLDAU_CLANG)
-    set(CMAKE_CXX_COMPILER "${MOLDAU_CLANG}")
-  endif()
-endif()
 set(CMAKE_BUILD_TYPE Release CACHE STRING "Release, Debug or RelWithDebInfo")
 option(CMAKE_UNITY_BUILD "Compile several files as one, which takes half the time" ON)
 option(MOLDAU_QUICK_BUILD "Do not optimise the code that only manages a cluster" OFF)

@@ -63,7 +63,7 @@ set(MOLDAU_COLD_WITH_BATCHES moldau_backup moldau_mirror moldau_objects moldau_r
 
 # Call it after moldau_precompiled.
 function(moldau_cold target)
-  target_compile_options(${target} PRIVATE "$<$<CONFIG:Release>:-O1;-g0;${MOLDAU_INLINE_LESS}>")
+  target_compile_options(${target} PRIVATE "$<$<CONFIG:Release>:-O1;-g0;${MOLDAU_LIKE_PRECOMPILED}>")
   if(MOLDAU_SANITIZE STREQUAL "address" OR (MOLDAU_QUICK_BUILD AND NOT target IN_LIST MOLDAU_COLD_WITH_BATCHES))
     target_compile_options(${target} PRIVATE -O0)
     get_target_property(precompiled ${target} PRECOMPILE_HEADERS_REUSE_FROM)

@@ -3,7 +3,10 @@ set(MOLDAU_SANITIZE "" CACHE STRING "address, thread or empty")
 
 if(MOLDAU_SANITIZE STREQUAL "address")
   # These checks double the compile time. Modules that handle raw bytes keep them.
-  set(costly vptr,null,alignment,object-size,pointer-overflow,function)
+  set(costly vptr,null,alignment,object-size,pointer-overflow)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+    string(APPEND costly ,function)
+  endif()
   set(MOLDAU_ALL_CHECKS -fsanitize=${costly})
   add_compile_options(-fsanitize=address,undefined -fno-sanitize=${costly} -fno-sanitize-recover=all ${MOLDAU_INLINE_LESS})
   add_link_options(-fsanitize=address,undefined)

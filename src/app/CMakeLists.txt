@@ -7,7 +7,27 @@ moldau_precompiled(moldau_app ASIO node)
 moldau_cold(moldau_app)
 set_target_properties(moldau_app PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
 
-add_executable(moldau main.cpp ${MOLDAU_PROGRAM_OBJECTS})
-target_link_options(moldau PRIVATE LINKER:--build-id=sha1)
-target_link_libraries(moldau PRIVATE moldau_app)
-moldau_precompiled(moldau ASIO)
+add_library(moldau_main OBJECT main.cpp)
+target_link_libraries(moldau_main PRIVATE moldau_app)
+moldau_precompiled(moldau_main ASIO)
+
+add_library(moldau_libraries OBJECT EXCLUDE_FROM_ALL libraries.cpp)
+target_link_libraries(moldau_libraries PRIVATE spdlog::spdlog)
+
+# Makes an executable the program. It must run on systems whose libstdc++ is older than the compiler's. So it contains
+# that library, and all others that are written in C++, because these would load the system's.
+function(moldau_program target)
+  target_sources(${target} PRIVATE $<TARGET_OBJECTS:moldau_main> ${MOLDAU_PROGRAM_OBJECTS})
+  target_link_libraries(${target} PRIVATE moldau_app)
+  target_link_options(${target} PRIVATE LINKER:--build-id=sha1)
+  if(NOT MOLDAU_SANITIZE)
+    target_sources(${target} PRIVATE $<TARGET_OBJECTS:moldau_libraries>)
+    # A whole archive takes precedence over the shared library that the modules name.
+    target_link_options(${target} PRIVATE -static-libstdc++ -static-libgcc
+      "LINKER:--whole-archive,-l:libsnappy.a,--no-whole-archive,--exclude-libs=ALL,--as-needed")
+    set_target_properties(${target} PROPERTIES SKIP_BUILD_RPATH ON)
+  endif()
+endfunction()
+
+add_executable(moldau)
+moldau_program(moldau)

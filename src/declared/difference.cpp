@@ -290,7 +290,7 @@ class BrokerComparison {
                         const std::map<QuotaEntity, QuotaState>& present) {
         for (const auto& [entity, quota] : declared) compare_quota(entity, quota, state_or_empty(present, entity));
         for (const auto& [entity, quota] : present) {
-            const std::optional<std::string>& user = state_or_empty(entity, std::string("user"));
+            const std::optional<std::string> user = state_or_empty(entity, std::string("user"));
             if (kept_.shared_quotas && (!user || entity.size() > 1)) continue;
             if (!declared.contains(entity) && !(user && kept_.has_user(*user))) compare_quota(entity, {}, quota);
         }

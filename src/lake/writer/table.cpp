@@ -159,7 +159,7 @@ Result<iceberg::SchemaUnion> Table::add_columns(const std::vector<parquet::Field
         if (united.schema.columns == metadata_.schema.columns && united.properties.empty()) {
             // A catalog that accepts both of two racing commits may lose the schema, and assign its ids again.
             if (attempt > 0) is_stale_ = true;
-            return std::move(united);
+            return united;
         }
         if (attempt == max_commit_attempts) break;
         const std::string request = iceberg::schema_request(metadata_, united);

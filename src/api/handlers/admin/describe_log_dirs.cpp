@@ -119,7 +119,9 @@ runtime::Task<DescribeLogDirsResponse::DescribeLogDirsResult> describe_directory
 
     const std::vector<DescribedTopics> of_shards = co_await runtime::by_shard(
         call.shard(), {"DescribeLogDirs", std::chrono::microseconds(2)}, find_replicas(report.partitions, wanted),
-        [](const Replica& each) -> runtime::Shard& { return each.partition->shard(); }, describe_all);
+        [](const Replica& each) -> runtime::Shard& { return each.partition->shard(); },
+        // GCC 16 crashes on a coroutine that holds a pointer to this function.
+        [](const std::vector<Replica>& replicas) { return describe_all(replicas); });
     DescribedTopics by_topic;
     for (const DescribedTopics& topics : of_shards)
         for (const auto& [topic, partitions] : topics)

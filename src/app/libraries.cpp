@@ -1,10 +1,6 @@
-// Compiles fmt and spdlog from their headers, because Debian has no static libraries of them. Also supplies what the
-// static libstdc++ takes from glibc 2.36.
+// Compiles fmt and spdlog from their headers, because Debian has no static libraries of them.
 
-#include <cstdint>
-#include <cstdlib>
 #include <mutex>
-#include <unistd.h>
 
 #include <fmt/format-inl.h>
 #include <spdlog/spdlog.h>
@@ -35,9 +31,3 @@ template char decimal_point_impl(locale_ref);
 template thousands_sep_result<char> thousands_sep_impl(locale_ref);
 
 }  // namespace fmt::detail
-
-extern "C" std::uint32_t arc4random() noexcept {
-    std::uint32_t number = 0;
-    if (::getentropy(&number, sizeof number) != 0) std::abort();
-    return number;
-}
