@@ -73,12 +73,11 @@ Result<std::unique_ptr<NodeSecurity>> NodeSecurity::load(BrokerOptions& options)
         if (has_sasl(listener.protocol) && !self->workers_)
             self->workers_ = posix::make_workers("login", login_threads);
         if (!has_tls(listener.protocol)) continue;
-        auto context = security::and_then(security::read_listener_tls(node.file, name, listener),
-                                          [&](const security::TlsSettings& tls) {
-                                              if (tls.client_auth == security::ClientAuth::required)
-                                                  with_login.insert(name);
-                                              return tls::Context::open(tls, host);
-                                          });
+        auto context =
+            security::read_listener_tls(node.file, name, listener).and_then([&](const security::TlsSettings& tls) {
+                if (tls.client_auth == security::ClientAuth::required) with_login.insert(name);
+                return tls::Context::open(tls, host);
+            });
         if (!context) return std::unexpected(std::move(context).error().within("listener " + name));
         self->warn_of_expiry(name, self->listeners_[name] = {std::move(*context)});
     }
@@ -231,15 +230,14 @@ void NodeSecurity::reload(const Properties& file, const Properties& dynamic_stor
     for (const auto& [key, value] : dynamic_stores) properties[key] = value;
     std::set<std::string> outdated;
     for (auto& [name, listener] : listeners_) {
-        const Result<bool> changed =
-            security::and_then(security::read_listener_tls(properties, name, *services_->settings.find(name)),
-                               [&](const security::TlsSettings& tls) {
-                                   Result<bool> reloaded = listener.context->reload(tls, host_);
-                                   // It reads the same trust store, so it fails only if the line above has.
-                                   if (reloaded && listener.anonymous)
-                                       (void)listener.anonymous->reload(without_certificate(tls), host_);
-                                   return reloaded;
-                               });
+        const Result<bool> changed = security::read_listener_tls(properties, name, *services_->settings.find(name))
+                                         .and_then([&](const security::TlsSettings& tls) {
+                                             Result<bool> reloaded = listener.context->reload(tls, host_);
+                                             // It reads the same trust store, so it fails only if the line above has.
+                                             if (reloaded && listener.anonymous)
+                                                 (void)listener.anonymous->reload(without_certificate(tls), host_);
+                                             return reloaded;
+                                         });
         const std::string error = changed ? "" : changed.error().message;
         if (std::exchange(listener.last_error, error) != error && !changed)
             log::error("listener {} keeps its former stores: {}", name, error);

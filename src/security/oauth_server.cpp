@@ -40,7 +40,7 @@ class ProviderKeys {
             return state.is_fetching = true;
         });
         if (!may_fetch) return {};
-        auto fetched = and_then(load_url(host_, rules_.keys), parse_key_set);
+        auto fetched = load_url(host_, rules_.keys).and_then(parse_key_set);
         state_.with([&, end = host_.wall_time()](State& state) {
             state.is_fetching = false;
             state.tried_at = end;

@@ -29,7 +29,7 @@ inline bool is_file_url(std::string_view url) {
 inline Result<std::string> load_url(const Host& host, const HttpRequest& request) {
     if (!is_file_url(request.url)) return host.fetch(request);
     const std::size_t path = request.url.starts_with("file:///") ? 7 : 5;
-    return and_then(host.read_file(request.url.substr(path)), file_as_text);
+    return host.read_file(request.url.substr(path)).and_then(file_as_text);
 }
 
 }  // namespace moldau::security

@@ -78,7 +78,7 @@ Result<std::optional<OpenIdSettings>> read_openid_settings(const Properties& fil
     MOLDAU_TRY(parameters, read_authorization_parameters(scope.get("moldau.console.oidc.parameters")));
     settings.parameters = std::move(parameters);
     if (const std::string path = scope.get("moldau.console.oidc.ca.file"); !path.empty()) {
-        auto store = and_then(host.read_file(path), [](const std::string& pem) { return read_trust_store(pem, {}); });
+        auto store = host.read_file(path).and_then([](const std::string& pem) { return read_trust_store(pem, {}); });
         if (!store) return std::unexpected(std::move(store).error().within("moldau.console.oidc.ca.file"));
         settings.trusted_pem = to_pem(*store);
     }
@@ -152,7 +152,7 @@ Result<> OpenIdClient::verify_id_token(std::string_view text, std::string_view n
     const Result<Jwt> token = parse_jwt(text);
     if (!token) return reject("is missing, or is not a signed JWT");
     MOLDAU_TRY(endpoints, discover());
-    MOLDAU_TRY(keys, and_then(get(endpoints.keys), parse_key_set));
+    MOLDAU_TRY(keys, get(endpoints.keys).and_then(parse_key_set));
     if (!verify_signature(*token, keys)) return reject("has no signature by a public key of the provider");
     if (token->text("iss") != settings_.issuer) return reject("has another issuer");
     const std::string party = token->text("azp");

@@ -66,7 +66,7 @@ Result<std::string> StoreSource::read(const Host& host) const {
     if (files.size() == 1 && pem.empty()) return host.read_file(files.front());
     std::string text = pem;
     for (const std::string& file : files) {
-        MOLDAU_TRY(part, and_then(host.read_file(file), file_as_text));
+        MOLDAU_TRY(part, host.read_file(file).and_then(file_as_text));
         text += part + "\n";
     }
     return text;
@@ -174,9 +174,8 @@ Result<HttpRequest> provider_request(const Scope& scope, std::string_view url_ke
     request.timeout_ms = request.connect_timeout_ms + scope.number("sasl.login.read.timeout.ms", 5'000);
     MOLDAU_TRY(tls, read_tls_settings(Scope(entry.options)));
     if (!tls.trust_store.is_set()) return request;
-    auto store = and_then(tls.trust_store.read(host), [&tls](const std::string& content) {
-        return read_trust_store(content, tls.trust_store.password);
-    });
+    auto store = tls.trust_store.read(host).and_then(
+        [&tls](const std::string& content) { return read_trust_store(content, tls.trust_store.password); });
     if (!store) return std::unexpected(std::move(store).error().within("the JAAS option " + tls.trust_store.setting));
     request.trusted_pem = to_pem(*store);
     return request;
@@ -226,7 +225,7 @@ Result<JaasSections> read_jaas_file(const Scope& scope, const Host& host, std::s
     path = scope.get("moldau.jaas.file");
     if (path.empty()) path = java_property(host, "java.security.auth.login.config");
     if (path.empty()) return JaasSections();
-    auto sections = and_then(and_then(host.read_file(path), file_as_text), parse_jaas_file);
+    auto sections = host.read_file(path).and_then(file_as_text).and_then(parse_jaas_file);
     if (!sections) return std::unexpected(std::move(sections).error().within("the JAAS file " + path));
     // Java would replace it. As plain text it would be a password that everybody can guess.
     for (const auto& [section, entries] : *sections)

@@ -43,11 +43,4 @@ struct Host {
     std::function<Result<std::string>(const HttpRequest&)> fetch = fetch_with_curl;
 };
 
-/// std::expected::and_then(), which libstdc++ 12 lacks.
-template <class T, class F>
-auto and_then(Result<T> result, F next) -> decltype(next(*result)) {
-    if (!result) return std::unexpected(std::move(result).error());
-    return next(*result);
-}
-
 }  // namespace moldau::security

@@ -92,7 +92,7 @@ Outcome<ClientSecurity> load_client_security(ConnectOptions& connect) {
 
 Outcome<std::string> read_password_file(const std::string& path) {
     constexpr std::size_t max_bytes = 64 * 1024;
-    const auto text = security::and_then(posix::read_small_file(path, max_bytes), security::file_as_text);
+    const auto text = posix::read_small_file(path, max_bytes).and_then(security::file_as_text);
     if (!text) return std::unexpected(failure_of(text.error()));
     std::string password = text->substr(0, text->find_first_of("\r\n"));
     if (password.empty()) return failed(FailureKind::invalid, fmt::format("the first line of {} is empty", path));
