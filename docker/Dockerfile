@@ -6,17 +6,20 @@
 ARG BASE=debian:12-slim
 
 FROM $BASE AS binary
+# It installs the compiler, CMake and Python, because those of Debian 12 are too old.
+COPY --from=docker.io/mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/
 WORKDIR /sources
 # A layer of its own, so that a change of the sources installs nothing again.
 COPY dev .
-RUN ./dev setup
+COPY packaging/toolchain packaging/
+RUN ./dev setup ca-certificates && ./dev setup
 COPY . .
 ARG MOLDAU_COMMIT
 RUN ./dev build release moldau && strip -o /moldau build/release/moldau
 
 FROM $BASE
 RUN apt-get update && apt-get install -y --no-install-recommends \
-      libspdlog1.10 libfmt9 libzstd1 liblz4-1 libsnappy1v5 zlib1g libssl3 libcurl4 libgssapi-krb5-2 \
+      libzstd1 liblz4-1 zlib1g libssl3 libcurl4 libgssapi-krb5-2 \
       ca-certificates netcat-openbsd \
     && rm -rf /var/lib/apt/lists/* \
     && useradd --system --uid 999 --home /var/lib/moldau --create-home moldau

@@ -44,6 +44,8 @@ jobs:
         with:
           fetch-depth: 0  # the linters compare with an old commit
           persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2  # ./dev installs the toolchain with it
+        with: {micromamba-binary-path: /usr/local/bin/micromamba, init-shell: none, generate-run-shell: false}
       - uses: actions/cache/restore@v6
         with:
           path: /cache
@@ -68,6 +70,9 @@ jobs:
     container: debian:${{ matrix.debian }}
     steps:
       - uses: actions/checkout@v7
+      - run: apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates
+      - uses: mamba-org/setup-micromamba@v2  # ./dev installs the toolchain with it
+        with: {micromamba-binary-path: /usr/local/bin/micromamba, init-shell: none, generate-run-shell: false}
       - name: Build the packages
         shell: bash
         run: |
@@ -131,12 +136,14 @@ jobs:
           merge-multiple: true
       - shell: bash
         run: |
+          try_in() { docker run --rm --volume "$PWD:/sources:ro" --workdir /sources "$1" packaging/release/try "$2"; }
           packaging/release/try dist/moldau-image-*.tar.gz
           for debian in 12 13; do
-            for file in dist/moldau_*_debian"$debian".deb dist/moldau-*-linux-*.tar.gz dist/*.whl dist/moldau-npm-linux-*.tgz; do
-              docker run --rm --volume "$PWD:/sources:ro" --workdir /sources "debian:$debian" packaging/release/try "$file"
-            done
+            try_in "debian:$debian" dist/moldau_*_debian"$debian".deb
+            try_in "debian:$debian" dist/moldau-*-linux-*.tar.gz
           done
+          try_in python:3.15-slim dist/*.whl
+          try_in node:26-slim dist/moldau-npm-linux-*.tgz
 
   chart:
     if: github.event_name == 'push'
@@ -165,6 +172,9 @@ jobs:
       artifact: site-${{ github.run_attempt }}  # The deployment rejects a name that an earlier attempt has used too.
     steps:
       - uses: actions/checkout@v7
+      - run: apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates
+      - uses: mamba-org/setup-micromamba@v2  # ./dev installs the toolchain with it
+        with: {micromamba-binary-path: /usr/local/bin/micromamba, init-shell: none, generate-run-shell: false}
       - run: ./dev docs site
       - uses: actions/upload-pages-artifact@v5
         with:

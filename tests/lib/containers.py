@@ -27,6 +27,7 @@ IMAGE = "localhost/moldau:latest"
 BASES = {"amd64": "localhost/debian:bookworm", "arm64": "localhost/debian:bookworm-arm64"}
 NATIVE = "arm64" if platform.machine() == "aarch64" else "amd64"
 CACHE = apache_kafka.CACHE.parent / "containers"
+MICROMAMBA_IMAGE = "docker.io/mambaorg/micromamba:2"
 BUILD_TIMEOUT_S = 3600
 CLONE_NEWNS = 0x00020000
 CLONE_NEWNET = 0x40000000
@@ -153,7 +154,9 @@ def build_image(archive, name=IMAGE, sources=moldau_broker.ROOT, program=None, a
             flags = ["--build-context", f"binary={binary}"]
         else:
             ccache = _run("ccache", "--get-config", "cache_dir").stdout.strip()
-            flags = ["--volume", f"{ccache}:/root/.cache/ccache"]
+            flags = ["--volume", f"{ccache}:/root/.cache/ccache", "--build-context", f"{MICROMAMBA_IMAGE}={binary}"]
+            os.mkdir(f"{binary}/bin")
+            shutil.copy(shutil.which("micromamba"), f"{binary}/bin")
         flags += [f"--ulimit={limit}" for limit in _ulimits()]
         _run(
             "podman",

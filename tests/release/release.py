@@ -13,7 +13,7 @@ from schedule import Kind, Ledger, Part, Runner
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
-PREREQUISITES = '[ "$EUID" = 0 ] || { echo needs root; exit 1; }; type go node npm micromamba'
+PREREQUISITES = '[ "$EUID" = 0 ] || { echo needs root; exit 1; }; type go micromamba'
 # The sanitizers' packages may upgrade the C library's headers. After the build, that would cause a second one.
 SETUP = "./dev setup --ci; ./dev setup --sanitizers"
 PACKAGES = "./dev package test; ./dev archive bookworm; ./dev sandbox-packages test; ./dev docs site"

@@ -61,7 +61,7 @@ function referenceCard(title, references) {
   const table = new Table({
     columns: [
       { title: 'Subject', cell: ({ subject, version }) => h('a', { href: href(['schemas', subject], { version }) }, subject) },
-      ...references[0]?.name ? [{ title: 'Name', cell: (/** @type {{ name?: string }} */ { name }) => h('span', { class: 'mono' }, name) }] : [],
+      ...references[0]?.name ? [{ title: 'Name', cell: (/** @type {typeof references[0]} */ { name }) => h('span', { class: 'mono' }, name) }] : [],
       { title: 'Version', isNumber: true, cell: ({ version }) => version },
     ],
   });
