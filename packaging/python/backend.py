@@ -1,8 +1,6 @@
 #!/usr/bin/env python3
 """Makes the wheel from the archive of a release: `backend.py <archive> <directory>`. Also pip's build backend."""
 
-from __future__ import annotations
-
 import base64
 import hashlib
 import io
@@ -30,7 +28,7 @@ def metadata(version: str) -> bytes:
     return (
         f"Metadata-Version: 2.1\nName: moldau\nVersion: {version}\n"
         "Summary: A real Kafka-compatible cluster for tests, without Docker or Java\n"
-        "License: Apache-2.0\nClassifier: Framework :: Pytest\nRequires-Python: >=3.9\n"
+        "License: Apache-2.0\nClassifier: Framework :: Pytest\nRequires-Python: >=3.14\n"
         f"Description-Content-Type: text/markdown\n\n{(HERE / 'README.md').read_text()}"
     ).encode()
 
@@ -89,8 +87,8 @@ def build_wheel(wheel_directory: str, config_settings: object = None, metadata_d
     if platform.system() != "Linux" or not (ROOT / "CMakeLists.txt").exists():
         sys.exit(PLATFORMS)
     remedy = (
-        "Installing Moldau from its sources compiles it, which needs Debian 12 and the packages that './dev setup' "
-        f"installs in a clone. Run that first, or install the wheel of a release. {PLATFORMS}"
+        "Installing Moldau from its sources compiles it, which needs Debian 12, GCC 16, CMake 4.4 and the packages "
+        f"that './dev setup' installs in a clone. Run that first, or install the wheel of a release. {PLATFORMS}"
     )
     if missing := [tool for tool in ("cmake", "ninja") if shutil.which(tool) is None]:
         sys.exit(f"{' and '.join(missing)} not found. {remedy}")

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Measures the web console on one broker: long lists in Chromium, searches, and the memory that they take.
 
 Fails if a list takes more than 1 s, or a search reads less than 100 MB/s.

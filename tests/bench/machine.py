@@ -95,7 +95,7 @@ def journaled_appends(directory, seconds, files, size):
         os.sync()
         start, written = time.monotonic(), 0
         for position in itertools.cycle(positions):
-            written += sum(map(os.write, logs, pieces))
+            written += sum(map(os.write, logs, pieces, strict=True))
             os.pwrite(journal, group, position)
             os.fdatasync(journal)
             if time.monotonic() - start > seconds:

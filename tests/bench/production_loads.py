@@ -20,7 +20,7 @@ class Load:
     partitions: int = 48
     config: str = ""  # of the topic
     seconds: float = 3.0
-    bystander: "Load | None" = None  # runs beside it, on a topic of its own
+    bystander: Load | None = None  # runs beside it, on a topic of its own
 
     @property
     def is_bulk(self) -> bool:

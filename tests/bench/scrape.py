@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Measures a scrape of one broker with 10,000 partitions, without and with Kafka's names.
 
 A group has committed an offset in each partition. Fails if a scrape takes more than 200 ms.

@@ -81,7 +81,7 @@ class GrowthTest(rig.FaultTest):
         self.moldau("partition", "cancel", "--all")
         processes.wait_until(lambda: not self.is_throttled(), "the end of the throttle")
         # The first response may have copied some partitions before the throttle held the others back.
-        unmoved = lambda: sum(map(lambda a, b: set(a) == set(b), before, self.replicas_of("bulk")))  # noqa: E731
+        unmoved = lambda: sum(set(a) == set(b) for a, b in zip(before, self.replicas_of("bulk"), strict=True))  # noqa: E731
         processes.wait_until(unmoved, "the original replicas")
 
     def grow_to_five(self):

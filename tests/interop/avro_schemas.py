@@ -27,7 +27,7 @@ DEFAULTS = {
 @dataclasses.dataclass(eq=False)
 class Field:
     name: str
-    type: "Type"
+    type: Type
     has_default: bool
     aliases: list = dataclasses.field(default_factory=list)
 

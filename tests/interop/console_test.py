@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Every page and action of the web console in headless Chromium, on a secured cluster of three nodes.
 
 Screenshots of the pages, light and dark, are saved in build/interop/console. Names on the command line select tests.

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Keycloak logs a user into the console in headless Chromium. Her groups decide there and for her Java client."""
 
 import json

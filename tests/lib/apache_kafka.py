@@ -60,7 +60,7 @@ def class_path(sources=INTEROP / "java", pom=INTEROP / "pom.xml"):
     """
     for tool in ("java", "javac", "mvn"):
         if not shutil.which(tool):
-            raise Unavailable(f"{tool} is not installed; Apache Kafka {VERSION} needs a JDK of 17 or later and Maven")
+            raise Unavailable(f"{tool} is not installed; Apache Kafka {VERSION} needs a JDK of 25 or later and Maven")
     libraries = f"{jars(pom)}/*"
     return f"{_classes(sources, libraries)}:{libraries}"
 

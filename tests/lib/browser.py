@@ -2,11 +2,12 @@
 
 import subprocess
 
+import client_packages
 import moldau_broker
 import processes
 from apache_kafka import Unavailable
 
-PACKAGES = ("chromium", "chromium-driver", "python3-selenium", "fonts-inter", "fonts-dejavu-core")
+PACKAGES = ("chromium", "chromium-driver", "fonts-inter", "fonts-dejavu-core")
 WAIT_S = 60
 
 # The open dialog hides the page from the user.
@@ -40,7 +41,8 @@ _FIND_FAULTS = """
 
 
 def install():
-    """Installs Debian's packages, which only Debian's own Python finds."""
+    """Installs the browser and Selenium."""
+    client_packages.module("selenium")
     if subprocess.run([moldau_broker.ROOT / "dev", "setup", *PACKAGES]).returncode != 0:
         raise Unavailable(f"the packages {', '.join(PACKAGES)} cannot be installed")
 

@@ -5,6 +5,8 @@ ordinary client, in the versions that its folder pins; what is missing for that,
 """
 
 import hashlib
+import importlib
+import pathlib
 import shutil
 import subprocess
 import sys
@@ -39,6 +41,13 @@ def python(name):
     return str(_once("python", [requirements], sys.version, install) / "bin" / "python")
 
 
+def module(name):
+    """Imports a package into this process. The folder of that name has its requirements.txt."""
+    (packages,) = pathlib.Path(python(name)).parents[1].glob("lib/python*/site-packages")
+    sys.path.append(str(packages))
+    return importlib.import_module(name)
+
+
 def _go(source):
     """The program's binary. Modules come from the Go proxy; so does a newer toolchain, if `go` is let to fetch one."""
     if not shutil.which("go"):
@@ -60,7 +69,7 @@ def _go_version(source):
 def _node(source, script):
     for tool in ("node", "npm"):
         if not shutil.which(tool):
-            raise Unavailable(f"{tool} is not installed; {source.name} needs Node.js of 18 or later and npm")
+            raise Unavailable(f"{tool} is not installed; {source.name} needs Node.js 26 or later and npm")
     version = subprocess.run(["node", "--version"], capture_output=True, text=True, check=True,
                              timeout=processes.DEADLINE_S).stdout
 

@@ -78,7 +78,9 @@ class Authority:
     def __init__(self, directory, name="ca"):
         self.directory = pathlib.Path(directory)
         self.certificate, self._key = self.directory / f"{name}.crt", self.directory / f"{name}.key"
-        openssl("req", "-x509", *self.NEW_KEY, "-subj", f"/CN={name}", "-keyout", self._key, "-out", self.certificate)
+        # Python rejects an authority without this extension.
+        fields = ("-subj", f"/CN={name}", "-addext", "keyUsage=critical,keyCertSign,cRLSign")
+        openssl("req", "-x509", *self.NEW_KEY, *fields, "-keyout", self._key, "-out", self.certificate)
 
     def issue(self, name, subject=None, hosts="IP:127.0.0.1,DNS:localhost", days=30):
         key, certificate, both = (self.directory / f"{name}.{end}" for end in ("key", "crt", "pem"))

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The files of `./dev sandbox-packages` run the manual's examples in a Debian 12 without compiler, Java or network.
 
-Needs root and debootstrap.
+Needs root, debootstrap and micromamba.
 """
 
 import os
@@ -12,29 +12,18 @@ import sys
 import tempfile
 import unittest
 
-from debian_test import CACHE, fresh_debian
+from debian_test import fresh_debian
 
 # isort: split
 import client_packages
+import containers
 import sandboxes
 from moldau_broker import ROOT
 
 PACKAGES = ROOT / "build/sandbox"
+PYTHON, NODE = "3.15", "26"
 MAX_PACKAGE_BYTES = 12_000_000
 WITHOUT_NETWORK = 'ip link set lo up; mount -t proc proc "$1/proc"; exec chroot "$1" env -i -C /home "${@:2}"'
-
-
-def unpack_debian(root):
-    """Unpacks a Debian with Python and Node.js; the first run builds it and keeps it in the user's cache."""
-    kept = CACHE / "debian-bookworm-interpreters.tar"
-    if kept.exists():
-        subprocess.run(["tar", "-C", root, "-xf", kept], check=True)
-        return
-    fresh_debian(root)
-    install = "apt-get update -q && apt-get install -y -q --no-install-recommends python3-venv npm && apt-get clean"
-    subprocess.run(["chroot", root, "sh", "-c", install], check=True, stdout=subprocess.DEVNULL)
-    subprocess.run(["tar", "-C", root, "-cf", f"{kept}.new", "."], check=True)
-    os.rename(f"{kept}.new", kept)
 
 
 class Files(unittest.TestCase):
@@ -58,13 +47,16 @@ class BareDebian(unittest.TestCase):
             raise unittest.SkipTest("it needs root and debootstrap")
         cls.root = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="moldau-bare-")))
         cls.root.chmod(0o755)
-        unpack_debian(cls.root)
+        fresh_debian(cls.root)
+        cls.interpreters = containers.conda_programs(f"python={PYTHON}", f"nodejs={NODE}")
+        prefix = cls.interpreters.parent
+        shutil.copytree(prefix, cls.root / prefix.relative_to("/"), symlinks=True)
         cls.home = cls.root / "home"
         shutil.copytree(PACKAGES, cls.home, dirs_exist_ok=True)
         shutil.copy(ROOT / "packaging/release/try", cls.home)
         cls.other_output = sandboxes.write_page_examples(cls.home)
         requirements = client_packages.CLIENTS / "sandbox-python/requirements.txt"
-        download = ["download", "-q", "--python-version=3.11", "--only-binary=:all:", "-c", requirements]
+        download = ["download", "-q", f"--python-version={PYTHON}", "--only-binary=:all:", "-c", requirements]
         pip = [client_packages.python("sandbox-python"), "-m", "pip"]
         subprocess.run([*pip, *download, "-d", cls.home / "wheels", "pytest", "kafka-python"], check=True)
         kafkajs = pathlib.Path(client_packages.command("kafkajs")[1]).parent / "node_modules/kafkajs"
@@ -72,7 +64,7 @@ class BareDebian(unittest.TestCase):
 
     def run_inside(self, script, code=0):
         command = ["unshare", "--net", "--mount", "--pid", "--fork", "--kill-child", "bash", "-ec", WITHOUT_NETWORK]
-        words = ["-", self.root, "PATH=/usr/bin", "HOME=/root", "bash", "-ec", script]
+        words = ["-", self.root, f"PATH={self.interpreters}:/usr/bin", "HOME=/root", "bash", "-ec", script]
         done = subprocess.run([*command, *words], capture_output=True, text=True, timeout=600, check=False)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
         return done.stdout + done.stderr

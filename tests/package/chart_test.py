@@ -2,7 +2,7 @@
 """The Helm chart rejects wrong values and renders right ones, and its rendered commands and variables form a cluster.
 
 Each pod is a process in a network namespace, with its own /etc/hosts and volumes; kubernetes_test.py runs real
-containers. Needs root, PyYAML, and helm or micromamba.
+containers. Needs root, and helm or micromamba.
 """
 
 import json
@@ -20,13 +20,15 @@ from charts import CHART, CONFIGURATIONS, former_chart
 
 # isort: split
 import aliases
+import client_packages
 import control_plane
 import hosts
 import moldau_broker
 import processes
 import secured
-import yaml
 from apache_kafka import Unavailable
+
+yaml = client_packages.module("yaml")
 
 NODES = 4
 DOMAIN = "events-nodes.default.svc.cluster.local"

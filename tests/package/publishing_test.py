@@ -14,16 +14,17 @@ import tempfile
 import unittest
 import urllib.request
 
-import yaml
-
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "lib"))
 
+import client_packages
 import containers
 import control_plane
 import moldau_broker
 import processes
 import secured
 from moldau_broker import ROOT
+
+yaml = client_packages.module("yaml")
 
 SCRIPTS = ROOT / "packaging/release"
 VERSION = moldau_broker.run("version").stdout.split()[1]

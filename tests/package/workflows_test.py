@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The workflows pass actionlint, and a push builds all that a release needs. Needs micromamba and PyYAML."""
+"""The workflows pass actionlint, and a push builds all that a release needs. Needs micromamba."""
 
 import fnmatch
 import itertools
@@ -10,13 +10,14 @@ import sys
 import tempfile
 import unittest
 
-import yaml
-
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "lib"))
 
+import client_packages
 import containers
 from apache_kafka import Unavailable
 from moldau_broker import ROOT
+
+yaml = client_packages.module("yaml")
 
 WORKFLOWS = ROOT / ".github/workflows"
 FIRST_ON_NODE_24 = {

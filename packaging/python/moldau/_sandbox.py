@@ -1,7 +1,5 @@
 """Runs `moldau sandbox` and its node commands. The logic is in those commands."""
 
-from __future__ import annotations
-
 import json
 import os
 import subprocess

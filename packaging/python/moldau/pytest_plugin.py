@@ -1,7 +1,5 @@
 """The fixtures `moldau` and `moldau_cluster`. Nothing starts until a test uses one; each xdist worker has its own."""
 
-from __future__ import annotations
-
 import collections
 import functools
 from collections.abc import Generator, Iterator
@@ -72,7 +70,7 @@ def pytest_runtest_call(item: pytest.Item) -> Iterator[None]:
 
 
 @pytest.hookimpl(hookwrapper=True)
-def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any, None]:
+def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, Any]:
     report = (yield).get_result()
     if not report.failed:
         return
