@@ -8,7 +8,7 @@
   <packaging>pom</packaging>
   <properties>
     <iceberg.version>1.12.0</iceberg.version>
-    <hadoop.version>3.4.3</hadoop.version>
+    <hadoop.version>3.5.0</hadoop.version>
   </properties>
   <dependencies>
     <!-- First, so that the worker's versions of Jackson and SLF4J win. -->
@@ -20,7 +20,7 @@
     <dependency>
       <groupId>org.apache.logging.log4j</groupId>
       <artifactId>log4j-slf4j-impl</artifactId>
-      <version>2.25.4</version>
+      <version>2.26.1</version>
     </dependency>
     <dependency>
       <groupId>org.apache.iceberg</groupId>

@@ -1,6 +1,6 @@
 module moldau/tests/interop/clients/sarama-faults-1.47
 
-go 1.26.0
+go 1.27.0
 
 require github.com/IBM/sarama v1.47.0
 
