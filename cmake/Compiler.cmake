@@ -40,14 +40,16 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   # GCC's warning of this name also rejects the parameters of lambdas, and nested uses of MOLDAU_CHECK.
   target_compile_options(moldau_options INTERFACE -Wshadow)
   set(MOLDAU_INLINE_LESS "SHELL:-mllvm -inline-threshold=15" "SHELL:-mllvm -inlinehint-threshold=15")
+  set(MOLDAU_COLD_OPTIONS -O1 ${MOLDAU_INLINE_LESS})
 else()
   # These are false alarms: the first about coroutine frames in unity builds, the second within Boost.JSON.
   target_compile_options(moldau_options INTERFACE -Wno-subobject-linkage -Wno-maybe-uninitialized)
+  # -Os halves the code, and compiles as fast as -O1. The other options let GCC use headers that were precompiled with -O2.
+  set(MOLDAU_COLD_OPTIONS -Os -U__OPTIMIZE_SIZE__)
   if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
-    # -O2 implies these. Without them, code at -O1 cannot use the precompiled headers.
-    set(MOLDAU_LIKE_PRECOMPILED -munroll-only-small-loops -mvzeroupper)
+    list(APPEND MOLDAU_COLD_OPTIONS -munroll-only-small-loops -mvzeroupper)
   else()
-    set(MOLDAU_LIKE_PRECOMPILED -Wno-error=invalid-pch)
+    list(APPEND MOLDAU_COLD_OPTIONS -Wno-error=invalid-pch)
   endif()
 endif()
 

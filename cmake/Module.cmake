@@ -4,7 +4,7 @@
 # SOURCES: by default all .cpp files in the module's folder and below.
 # ASIO: compiled with the precompiled header that holds Boost.Asio; pure modules get the standard library's alone.
 # PRECOMPILED: compiled with src/pch/<header>.h, which holds Boost.Asio and headers of the project.
-# COLD: the sources whose paths match are optimised less, which almost halves their compile time. Records must not pass them.
+# COLD: the sources whose paths match are optimised for size, and compile faster. Records must not pass them.
 # APART: directories that compile as units of their own, because they share few templates with the rest.
 # ALL_CHECKS: the module handles raw bytes, and gets the checks for undefined behaviour that Sanitizers.cmake omits.
 function(moldau_module name)
@@ -63,7 +63,7 @@ set(MOLDAU_COLD_WITH_BATCHES moldau_backup moldau_mirror moldau_objects moldau_r
 
 # Call it after moldau_precompiled.
 function(moldau_cold target)
-  target_compile_options(${target} PRIVATE "$<$<CONFIG:Release>:-O1;-g0;${MOLDAU_LIKE_PRECOMPILED}>")
+  target_compile_options(${target} PRIVATE "$<$<CONFIG:Release>:${MOLDAU_COLD_OPTIONS};-g0>")
   if(MOLDAU_SANITIZE STREQUAL "address" OR (MOLDAU_QUICK_BUILD AND NOT target IN_LIST MOLDAU_COLD_WITH_BATCHES))
     target_compile_options(${target} PRIVATE -O0)
     get_target_property(precompiled ${target} PRECOMPILE_HEADERS_REUSE_FROM)

@@ -4,4 +4,4 @@ moldau_program(moldau_portable)
 set_target_properties(moldau_portable PROPERTIES OUTPUT_NAME moldau)
 # Their symbols stay private, because libcurl brings the system's OpenSSL when it is loaded.
 target_link_options(moldau_portable PRIVATE
-  "LINKER:--whole-archive,-l:libssl.a,-l:libcrypto.a,-l:libzstd.a,-l:liblz4.a,--no-whole-archive,--gc-sections")
+  "LINKER:--whole-archive,-l:libssl.a,-l:libcrypto.a,-l:libzstd.a,-l:liblz4.a,--no-whole-archive")

@@ -24,7 +24,7 @@ function(moldau_program target)
     target_sources(${target} PRIVATE $<TARGET_OBJECTS:moldau_libraries>)
     # A whole archive takes precedence over the shared library that the modules name.
     target_link_options(${target} PRIVATE -static-libstdc++ -static-libgcc
-      "LINKER:--whole-archive,-l:libsnappy.a,--no-whole-archive,--exclude-libs=ALL,--as-needed")
+      "LINKER:--whole-archive,-l:libsnappy.a,--no-whole-archive,--exclude-libs=ALL,--as-needed,--gc-sections")
     set_target_properties(${target} PROPERTIES SKIP_BUILD_RPATH ON)
   endif()
 endfunction()
