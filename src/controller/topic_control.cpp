@@ -232,8 +232,8 @@ Uuid random_topic_id(const RandomBits& random) {
     constexpr std::uint64_t version = 0x4000;
     constexpr std::uint64_t variant = std::uint64_t{1} << 63;
     for (;;) {
-        const Uuid id = Uuid::from_halves((random() & ~std::uint64_t{0xf000}) | version,
-                                          (random() & ~(std::uint64_t{3} << 62)) | variant);
+        const std::uint64_t high = (random() & ~std::uint64_t{0xf000}) | version;
+        const Uuid id = Uuid::from_halves(high, (random() & ~(std::uint64_t{3} << 62)) | variant);
         // Tools take a name that begins with '-' for an option.
         if (!id.to_string().starts_with('-')) return id;
     }

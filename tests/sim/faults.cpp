@@ -74,7 +74,8 @@ void Faults::decay(SimNode& node) {
     if (files.empty()) return;
     simulation_.count("reads of a file begin to fail");
     const std::string& path = files[random_.below(files.size())];
-    node.disk().fail_reads(path, random_.below(20'000), random_.between(1, 20'000));
+    const auto position = random_.below(20'000);
+    node.disk().fail_reads(path, position, random_.between(1, 20'000));
     mend_later([&node] { end_device_failure(node); });
 }
 
@@ -100,7 +101,8 @@ void Faults::crash(SimNode& node) {
             return ended(node, life, true);
         }
         default:
-            node.kill_at_disk_call(random_.between(1, 60), random_.chance(300) ? Survival::nothing : Survival::anything,
+            const auto calls = random_.between(1, 60);
+            node.kill_at_disk_call(calls, random_.chance(300) ? Survival::nothing : Survival::anything,
                                    [this, &node, life] { ended(node, life, true); });
     }
 }

@@ -50,13 +50,12 @@ Task<void> PartitionManager::maintain(runtime::Gate::Hold hold) {
             next_compacted_retention = std::max(next_compacted_retention, later);
             next_checkpoint = std::max(next_checkpoint, later);
         }
-        if (shard_.now() >= next_retention) {
-            next_retention = runtime::after(shard_.now(), co_await retain(Retained::all, times_.retention_interval));
+        if (const auto start = shard_.now(); start >= next_retention) {
+            next_retention = runtime::after(start, co_await retain(Retained::all, times_.retention_interval));
         }
         // As in Apache Kafka these logs have theirs with each round of the cleaner.
-        if (shard_.now() >= next_compacted_retention) {
-            next_compacted_retention =
-                runtime::after(shard_.now(), co_await retain(Retained::compacted, cleaner_interval()));
+        if (const auto start = shard_.now(); start >= next_compacted_retention) {
+            next_compacted_retention = runtime::after(start, co_await retain(Retained::compacted, cleaner_interval()));
         }
         if (shard_.now() >= next_lag_check) {
             co_await check_followers();

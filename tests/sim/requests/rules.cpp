@@ -113,7 +113,8 @@ std::string extreme_integer(SimRandom& random, int size_bytes, std::int64_t ordi
 std::string extreme_text(SimRandom& random) {
     // The longest topic name, the longest text, and texts that a suffix makes too long.
     constexpr std::size_t sizes[] = {249, 250, protocol::max_text_bytes - 37, protocol::max_text_bytes};
-    std::string text(sizes[random.below(std::size(sizes))], random.coin() ? 'x' : '\xff');
+    const std::size_t size = sizes[random.below(std::size(sizes))];
+    std::string text(size, random.coin() ? 'x' : '\xff');
     if (random.chance(250)) return text;
     if (random.chance(50)) return {"a\0b", 3};
     return choose(random,

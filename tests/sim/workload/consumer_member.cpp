@@ -67,7 +67,8 @@ class ConsumerMember {
 
     /// Starts as a new process, which has an id of its own.
     void begin() {
-        id_ = Uuid::from_halves(session_.random().next(), session_.random().next()).to_string();
+        const std::uint64_t high = session_.random().next();
+        id_ = Uuid::from_halves(high, session_.random().next()).to_string();
         epoch_ = joining_epoch;
         highest_epoch_ = 0;
         abandoned_joins_ = 0;

@@ -50,7 +50,8 @@ void remove_members(Turn& turn, Group& group, std::span<const std::string> membe
 }
 
 std::string new_member_id(const Turn& turn) {
-    return Uuid::from_halves(turn.context.random(), turn.context.random()).to_string();
+    const std::uint64_t high = turn.context.random();
+    return Uuid::from_halves(high, turn.context.random()).to_string();
 }
 
 std::string described(std::string_view member_id, const Subscription& subscription) {
