@@ -44,13 +44,7 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
 else()
   # These are false alarms: the first about coroutine frames in unity builds, the second within Boost.JSON.
   target_compile_options(moldau_options INTERFACE -Wno-subobject-linkage -Wno-maybe-uninitialized)
-  # -Os halves the code, and compiles as fast as -O1. The other options let GCC use headers that were precompiled with -O2.
-  set(MOLDAU_COLD_OPTIONS -Os -U__OPTIMIZE_SIZE__)
-  if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
-    list(APPEND MOLDAU_COLD_OPTIONS -munroll-only-small-loops -mvzeroupper)
-  else()
-    list(APPEND MOLDAU_COLD_OPTIONS -Wno-error=invalid-pch)
-  endif()
+  set(MOLDAU_COLD_OPTIONS -Os)  # This halves the code.
 endif()
 
 # The tests load the compiler's libstdc++, which may be in a directory that the system does not search.

@@ -63,15 +63,20 @@ set(MOLDAU_COLD_WITH_BATCHES moldau_backup moldau_mirror moldau_objects moldau_r
 
 # Call it after moldau_precompiled.
 function(moldau_cold target)
-  target_compile_options(${target} PRIVATE "$<$<CONFIG:Release>:${MOLDAU_COLD_OPTIONS};-g0>")
   if(MOLDAU_SANITIZE STREQUAL "address" OR (MOLDAU_QUICK_BUILD AND NOT target IN_LIST MOLDAU_COLD_WITH_BATCHES))
-    target_compile_options(${target} PRIVATE -O0)
-    get_target_property(precompiled ${target} PRECOMPILE_HEADERS_REUSE_FROM)
-    if(precompiled)
-      # The compiler rejects a header that was precompiled with optimisation.
-      string(REPLACE moldau_pch moldau_cold_pch precompiled ${precompiled})
-      set_target_properties(${target} PROPERTIES PRECOMPILE_HEADERS_REUSE_FROM ${precompiled})
-    endif()
+    target_compile_options(${target} PRIVATE -O0 $<$<CONFIG:Release>:-g0>)
+    set(prefix moldau_quick_pch)
+  elseif(CMAKE_BUILD_TYPE STREQUAL "Release")
+    target_compile_options(${target} PRIVATE ${MOLDAU_COLD_OPTIONS} -g0)
+    set(prefix moldau_cold_pch)
+  else()
+    return()
+  endif()
+  # GCC rejects a header that was precompiled at another level of optimisation, or silently adopts that level.
+  get_target_property(precompiled ${target} PRECOMPILE_HEADERS_REUSE_FROM)
+  if(precompiled)
+    string(REPLACE moldau_pch ${prefix} precompiled ${precompiled})
+    set_target_properties(${target} PROPERTIES PRECOMPILE_HEADERS_REUSE_FROM ${precompiled})
   endif()
 endfunction()
 

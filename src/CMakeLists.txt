@@ -14,7 +14,8 @@ foreach(header IN ITEMS std node client)
   moldau_precompile(moldau_pch ${header})
 endforeach()
 foreach(header IN ITEMS std asio node client)
-  moldau_precompile(moldau_cold_pch ${header} -O0)
+  moldau_precompile(moldau_cold_pch ${header} ${MOLDAU_COLD_OPTIONS} -g0)
+  moldau_precompile(moldau_quick_pch ${header} -O0 $<$<CONFIG:Release>:-g0>)
 endforeach()
 
 # Ninja starts units in this order. Those of cli are long, and must not be the last ones, while other cores idle.
