@@ -12,6 +12,7 @@ import shutil
 
 import apache_kafka
 import client_packages
+import containers
 import processes
 
 ENGINES = ("pyiceberg", "duckdb", "spark")
@@ -94,6 +95,8 @@ class Engines:
         python = client_packages.python("table-spark")
         jars = apache_kafka.jars(apache_kafka.INTEROP / "iceberg/spark/pom.xml")
         environment = {
+            # Iceberg supports only Spark 4.1, which does not run on Java 25.
+            "JAVA_HOME": str(containers.conda_programs("openjdk=21").parent / "lib/jvm"),
             "PYSPARK_SUBMIT_ARGS": f"--driver-class-path '{jars}/*' pyspark-shell",
             "PYSPARK_PYTHON": python,
             "SPARK_LOCAL_IP": "127.0.0.1",
