@@ -198,7 +198,8 @@ runtime::Task<void> NodeSecurity::run(const node::Node& node, runtime::Shard& sh
     if (listeners_.empty() && !has_audit_log) co_return;
     runtime::TimePoint reload_at = runtime::after(shard.now(), reload_interval_);
     while (!is_stopping) {
-        co_await stop.wait(has_audit_log ? std::min(reload_at, shard.now() + audit_interval) : reload_at);
+        const auto wake_at = has_audit_log ? std::min(reload_at, shard.now() + audit_interval) : reload_at;
+        co_await stop.wait(wake_at);
         if (has_audit_log) co_await runtime::run_blocking(node.disk(), shard, [this] { write_audit_log(false); });
         if (shard.now() < reload_at) continue;
         reload_at = runtime::after(shard.now(), reload_interval_);

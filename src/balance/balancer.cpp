@@ -228,7 +228,8 @@ class BrokerBalancer final : public background::Service, public api::BalancePort
                 fmt::format("cancels the move of {}, because it is stuck and a broker is lost or full", to_text(name)));
         MOLDAU_CO_CHECK(first_failure(co_await elect_leaders(session, step.elections, client::Election::preferred)));
         if (!step.started.is_empty()) co_return co_await start_moves(step);
-        if (!step.is_copying) co_return step.state == State::moving ? Outcome<>() : co_await remove_throttles();
+        if (!step.is_copying && step.state == State::moving) co_return Outcome<>();
+        if (!step.is_copying) co_return co_await remove_throttles();
         // The setting or the traffic may have changed.
         if (std::abs(step.bytes_per_second - term_->bytes_per_second) < settings_.bytes_per_second / 2)
             co_return Outcome<>();

@@ -164,8 +164,8 @@ Task<Outcome<std::shared_ptr<Session::Link>>> Session::make_link(std::optional<N
     for (const runtime::Endpoint& candidate : candidates) {
         if (closed_) co_return std::unexpected(closed_here());
         const bool is_last = &candidate == &candidates.back();
-        link = co_await connect(
-            candidate, is_last ? options_.timeout : std::min(options_.timeout, patience_with_one_of_several), node);
+        const auto patience = is_last ? options_.timeout : std::min(options_.timeout, patience_with_one_of_several);
+        link = co_await connect(candidate, patience, node);
         if (link && !node) last_bootstrap_ = candidate;
         if (link) break;
     }

@@ -41,8 +41,8 @@ Task<void> SourceWatch::run() {
         // The mirror's rounds report a source that does not respond.
         for (const auto& [name, settings] : mirrors)
             if (co_await ask(name, settings)) co_await save();
-        if (!has_changes_)
-            co_await scheduler_.wait(mirrors.empty() ? runtime::never : sessions_.shard().now() + watch_interval);
+        const auto next = mirrors.empty() ? runtime::never : sessions_.shard().now() + watch_interval;
+        if (!has_changes_) co_await scheduler_.wait(next);
     }
 }
 

@@ -29,4 +29,5 @@ endforeach()
 # Their files repeat some names.
 set_target_properties(coordinator_test node_test storage_test PROPERTIES UNITY_BUILD_BATCH_SIZE 8)
 
+add_test(NAME conditional_awaits COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/conditional_awaits_test.py")
 add_test(NAME include_edges COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/include_edges_test.py")

@@ -49,8 +49,8 @@ CommandTask run_command(const Context& context, const ConfigDescribe& asked) {
     if (asked.is_of_all_entities) co_return co_await describe_all_entities(context, asked);
     const bool of_broker = asked.entity.kind == ConfigEntity::Kind::broker;
     // All of a broker's: they show whose it is.
-    auto configs =
-        co_await fetch_configs(context.session, asked.entity, of_broker ? std::vector<std::string>() : asked.keys);
+    const auto keys = of_broker ? std::vector<std::string>() : asked.keys;
+    auto configs = co_await fetch_configs(context.session, asked.entity, keys);
     if (!configs) co_return context.report(configs.error());
     if (of_broker) mark_read_only(*configs);
     for (const std::string& key : asked.keys) {

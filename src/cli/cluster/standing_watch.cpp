@@ -43,7 +43,8 @@ runtime::Task<void> StandingWatch::watch(runtime::TimePoint end, [[maybe_unused]
             break;
         }
         co_await stopping_.wait(runtime::after(context_.world.shard.now(), std::chrono::milliseconds(500)));
-        if (is_stopping_ || !(co_await fetch_standing(*session_)).value_or(Standing()).lacks_controller) continue;
+        if (is_stopping_) continue;
+        if (!(co_await fetch_standing(*session_)).value_or(Standing()).lacks_controller) continue;
         report_lost_quorum();
         break;
     }

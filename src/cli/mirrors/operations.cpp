@@ -72,7 +72,8 @@ class MirrorRun {
         if (attaches(asked_))
             co_await show_attachment(context_, asked_, definition_, operation_.topics, overview_, json_);
         CLI_CO_CHECK(co_await show_differences());
-        CLI_CO_CHECK(co_await (asked_.verb == MirrorVerb::switch_roles ? switch_with_source() : execute()));
+        auto executed = asked_.verb == MirrorVerb::switch_roles ? co_await switch_with_source() : co_await execute();
+        CLI_CO_CHECK(std::move(executed));
         if (asked_.executes &&
             (asked_.verb == MirrorVerb::restore || asked_.verb == MirrorVerb::rejoin || asked_.cancels))
             CLI_CO_CHECK(co_await check_result());

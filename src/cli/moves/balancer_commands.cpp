@@ -28,8 +28,9 @@ MoveTask run_move_command(const Context& context, BalancerVerb verb) {
     if (verb == BalancerVerb::status) co_return co_await show_balancer(context);
     const bool stops = verb == BalancerVerb::disable || verb == BalancerVerb::pause;
     const bool is_about_pause = verb == BalancerVerb::pause || verb == BalancerVerb::resume;
-    CLI_CO_CHECK(
-        co_await (is_about_pause ? pause_balancer(context.session, stops) : enable_balancer(context.session, !stops)));
+    auto changed = is_about_pause ? co_await pause_balancer(context.session, stops)
+                                  : co_await enable_balancer(context.session, !stops);
+    CLI_CO_CHECK(std::move(changed));
     Json json;
     json.begin_object().field(is_about_pause ? "paused" : "enabled", is_about_pause == stops).end_object();
     if (context.json()) context.print(json.take() + "\n");

@@ -101,7 +101,7 @@ runtime::Task<Outcome<>> list_all_tables(const Context& context) {
 
 CommandTask run_command(const Context& context, const TableCommand& asked) {
     const Outcome<> done =
-        co_await (asked.topic ? describe_table(context, *asked.topic, asked) : list_all_tables(context));
+        asked.topic ? co_await describe_table(context, *asked.topic, asked) : co_await list_all_tables(context);
     co_return done ? ExitCode::ok : context.report(done.error());
 }
 

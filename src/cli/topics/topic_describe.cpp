@@ -141,8 +141,8 @@ CommandTask run_command(const Context& context, const TopicDescribe& asked) {
     const auto names = co_await find_topics(context.session, asked.names, InternalTopics::included);
     if (!names && asked.if_exists && names.error().code == FailureKind::not_found) co_return ExitCode::ok;
     if (!names) co_return context.report(names.error());
-    const Outcome<> known =
-        co_await context.session.refresh(asked.names.empty() ? std::nullopt : std::optional(*names));
+    const auto wanted = asked.names.empty() ? std::nullopt : std::optional(*names);
+    const Outcome<> known = co_await context.session.refresh(wanted);
     if (!known) co_return context.report(known.error());
     const std::set<std::string> chosen(names->begin(), names->end());
 

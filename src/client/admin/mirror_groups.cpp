@@ -22,8 +22,9 @@ Task<Outcome<PartitionOffsets>> read_group_offsets(GroupClient& groups, const Of
 
 Task<Outcome<>> write_group_offsets(GroupClient& groups, const OffsetInTail& group, PartitionOffsets offsets) {
     if (offsets.empty()) co_return Outcome<>();
-    CLI_CO_TRY(errors, co_await (group.is_share_group ? groups.alter_share_offsets(group.group, offsets)
-                                                      : groups.commit(group.group, {}, offsets)));
+    auto committed = group.is_share_group ? co_await groups.alter_share_offsets(group.group, offsets)
+                                          : co_await groups.commit(group.group, {}, offsets);
+    CLI_CO_TRY(errors, std::move(committed));
     for (const auto& [name, error] : errors)
         if (error != protocol::ErrorCode::none)
             co_return std::unexpected(failure_of(error, fmt::format("group '{}', {}", group.group, to_text(name))));

@@ -174,7 +174,8 @@ void add_unfinished_restore(const MirrorOverview& mirrors, std::vector<Problem>&
 
 Task<void> survey_mirrors(const Session& origin, ClusterState& state) {
     const auto session = probe_session(origin, active_endpoints(state.brokers));
-    if (!co_await session->open() || !session->offers(protocol::DescribeMirrorsRequest::api_key)) co_return;
+    if (!co_await session->open()) co_return;
+    if (!session->offers(protocol::DescribeMirrorsRequest::api_key)) co_return;
     const Outcome<MirrorOverview> mirrors = co_await fetch_mirrors(*session);
     if (mirrors) {
         state.remote_problems = find_remote_problems(co_await fetch_remote_logs(*session));
@@ -203,7 +204,8 @@ Task<Outcome<std::set<NodeId>>> fetch_drained_brokers(Session& session) {
 
 Task<void> survey_balancer(const Session& origin, ClusterState& state) {
     const auto session = probe_session(origin, active_endpoints(state.brokers));
-    if (!co_await session->open() || !session->offers(protocol::DescribeBalanceRequest::api_key)) co_return;
+    if (!co_await session->open()) co_return;
+    if (!session->offers(protocol::DescribeBalanceRequest::api_key)) co_return;
     state.balancer = co_await fetch_balancer_status(*session);
 }
 

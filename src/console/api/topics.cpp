@@ -49,9 +49,8 @@ runtime::Task<client::Outcome<LogFigures>> read_logs(Call& call, std::optional<s
     logs.starts = co_await read_offsets(call.session, partitions, client::earliest_offset);
     if (!logs.starts.empty()) logs.ends = co_await read_offsets(call.session, partitions, client::latest_offset);
     if (wants_bytes) logs.sizes = co_await read_sizes(call.session, partitions);
-    if (wants_bytes)
-        logs.remote =
-            co_await client::fetch_remote_logs(call.session, topic ? std::optional(std::vector{*topic}) : std::nullopt);
+    const auto chosen = topic ? std::optional(std::vector{*topic}) : std::nullopt;
+    if (wants_bytes) logs.remote = co_await client::fetch_remote_logs(call.session, chosen);
     logs.targets = co_await client::fetch_move_targets(call.session);
     if (!logs.sizes) co_return logs;
     auto tables = co_await client::fetch_tables(call.session, topic);

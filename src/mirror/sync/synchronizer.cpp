@@ -121,8 +121,8 @@ Task<void> Synchronizer::run(std::shared_ptr<Synchronizer> /*self*/, runtime::Ga
         ended_rounds_ = begun_rounds_;
         scheduler_.wake();
         const runtime::TimePoint next = shard_.now() + interval_;
-        while (!has_new_settings_ && awaited_round_ <= ended_rounds_ && co_await scheduler_.wait(next)) {
-        }
+        while (!has_new_settings_ && awaited_round_ <= ended_rounds_)
+            if (!co_await scheduler_.wait(next)) break;
     }
 }
 

@@ -258,7 +258,8 @@ Task<void> ControllerDriver::scan_partitions(FunctionRef<Records(controller::Sca
         shard_.charge(deciding, scan.visits);
         return {controller::Steps::of(std::move(records)), {.text = reason}};
     };
-    while (!scan.is_complete && co_await decide_alone({begin})) {
+    while (!scan.is_complete) {
+        if (!co_await decide_alone({begin})) break;
         const auto window = static_cast<std::int64_t>(max_uncommitted_slices * scan.max_visits);
         if (!co_await wait_until_committed(proposed_end_ - window, shard_.now() + stalled_commit_timeout)) break;
     }

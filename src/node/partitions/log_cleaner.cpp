@@ -76,8 +76,8 @@ void LogCleaner::add_workers(std::size_t threads) {
 Task<void> LogCleaner::run_worker() {
     for (bool busy = true; busy && !stopping_;) {
         const CleanerSettings settings = ports_.settings();
-        busy = settings.enabled && workers_ <= settings.threads && !directory_.is_offline() &&
-               co_await clean_dirtiest(settings);
+        busy = settings.enabled && workers_ <= settings.threads && !directory_.is_offline();
+        if (busy) busy = co_await clean_dirtiest(settings);
     }
     --workers_;
     changed_.notify_all();
@@ -177,7 +177,8 @@ Task<bool> LogCleaner::clean(Candidate candidate, CleanerSettings settings, Clea
                    ? std::shared_ptr<CleaningJob>(partition.upkeep.log().compaction.begin_cleaning(**what, options))
                    : nullptr;
     });
-    co_return work.job&& co_await carry_out(work);
+    if (!work.job) co_return false;
+    co_return co_await carry_out(work);
 }
 
 Task<bool> LogCleaner::carry_out(Work& work) {
@@ -292,9 +293,10 @@ Task<bool> LogCleaner::give_up(Work& work, Error error) {
     }
     if (is_shortage(error)) tell_of_shortage(work, error);
     auto discarded = co_await on_disk([job] { return job->discard(); });
-    while (!discarded && is_shortage(discarded.error()) &&
-           co_await may_wait(work, runtime::after(shard_.now(), shortage_interval)))
+    while (!discarded && is_shortage(discarded.error())) {
+        if (!co_await may_wait(work, runtime::after(shard_.now(), shortage_interval))) break;
         discarded = co_await on_disk([job] { return job->discard(); });
+    }
     if (!discarded && discarded.error().code == Errc::io) directory_.set_offline(discarded.error());
     const bool is_current = co_await on_shard(work.partition(), [job, whole = discarded.has_value()](Partition& there) {
         // What could not be discarded would be completed by a start: nothing may change beneath it.

@@ -234,7 +234,8 @@ Task<std::optional<storage::Checkpoints>> PartitionManager::close() {
     // A clean start trusts every log: not one that could not be opened, or was not looked at.
     for (std::size_t i = 0; i < fetchers_.size(); ++i)
         co_await runtime::run_on(shard_, world_.shard(i), [this, i] { return fetchers_[i]->close(); });
-    const bool clean = co_await tasks_.close() && was_applied_ && offline_.empty();
+    const bool have_tasks_ended = co_await tasks_.close();
+    const bool clean = have_tasks_ended && was_applied_ && offline_.empty();
     std::vector<Partitions> batches;
     const std::size_t batch_size = std::clamp<std::size_t>(table_.size() / closed_at_stop, 1, most_closed_in_a_batch);
     for (const Partitions& of_shard : group_by_shard(world_, partitions_in(table_)))

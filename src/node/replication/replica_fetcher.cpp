@@ -151,8 +151,8 @@ Task<void> ReplicaFetcher::wait_for_disk() {
     const auto is_awaited = [this](const PartitionKey& key) {
         return followed_.at(key).directory->late_until <= shard_.now();
     };
-    while (!closing_ && std::ranges::any_of(unkept_, is_awaited) && co_await changed_.wait(deadline)) {
-    }
+    while (!closing_ && std::ranges::any_of(unkept_, is_awaited))
+        if (!co_await changed_.wait(deadline)) break;
     if (directories_.size() < 2) co_return;
     for (const PartitionKey& key : unkept_)
         if (is_awaited(key)) followed_.at(key).directory->late_until = runtime::after(shard_.now(), late_time);

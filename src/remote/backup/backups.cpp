@@ -119,7 +119,8 @@ Task<void> Backups::run() {
         const runtime::TimePoint soon = shard_.now() + std::min(interval_, shortest_backup_interval);
         const runtime::TimePoint regular =
             std::max(runtime::after(began, interval_), runtime::after(shard_.now(), interval_ / 10));
-        while (co_await scheduler_.wait(has_changes_ || is_early ? std::min(soon, regular) : regular)) {
+        const runtime::TimePoint earliest = std::min(soon, regular);
+        while (co_await scheduler_.wait(has_changes_ || is_early ? earliest : regular)) {
         }
     }
 }

@@ -132,7 +132,10 @@ Task<Result<bool>> TieredLog::work() {
     }
     if (!snapshot_.copies && storage::has_remote_part(log().config().tiering))
         co_return fail(Errc::would_block, "__remote_log_metadata is not read yet");
-    if (partition_->is_adopting()) co_return is_loaded() && is_tiered() ? co_await adopt_copies() : false;
+    if (partition_->is_adopting()) {
+        if (!is_loaded() || !is_tiered()) co_return false;
+        co_return co_await adopt_copies();
+    }
     if (const Result<> extended = is_tiered() ? partition_->tiering.extend_first_epoch() : Result<>(); !extended)
         add(std::unexpected(extended.error()));
     if (const Result<> rolled = is_copying() ? roll_if_idle() : Result<>(); !rolled)

@@ -137,8 +137,8 @@ class Survivor {
         co_await main_->write(topic);
         co_await main_->await_backup();
         co_await main_->remove(topic);
-        static_cast<void>(
-            co_await main_->restore(for_topic(topic), random_.coin() ? std::optional(short_time()) : std::nullopt));
+        const auto interruption = random_.coin() ? std::optional(short_time()) : std::nullopt;
+        static_cast<void>(co_await main_->restore(for_topic(topic), interruption));
         RestoreRun run = co_await main_->restore(earlier);
         if (!run.failure().empty()) {
             grounds_.expect(run.failure().contains("--as NEW_NAME"), "the second restore fails: " + run.failure());
@@ -291,7 +291,8 @@ class Survivor {
         const TopicId owner = second.owner();
         co_await halt(second);
         Tenant& third = *co_await open_site();
-        const RestoreRun run = co_await third.restore({.backup = random_.coin() ? owner.to_string() : ""});
+        const std::string chosen = random_.coin() ? owner.to_string() : "";
+        const RestoreRun run = co_await third.restore({.backup = chosen});
         // A backup from before the restore began has no topics, and its plan says so.
         if (run.failure().empty() && run.plan && !run.plan->topics.empty()) {
             third.holdings = main_->holdings;

@@ -146,9 +146,9 @@ Task<> Tenant::create(std::string topic, std::int32_t schema_id) {
 Task<> Tenant::set_schema(std::string subject, std::optional<std::int32_t> id) {
     co_await insist([this] { return client::create_schemas_topic(*session_); });
     co_await settle();
+    const auto value = id ? std::optional(schema_value(subject, *id)) : std::nullopt;
     co_await produce(std::string(client::schemas_topic),
-                     fmt::format(R"({{"keytype":"SCHEMA","subject":"{}","version":1,"magic":1}})", subject),
-                     id ? std::optional(schema_value(subject, *id)) : std::nullopt);
+                     fmt::format(R"({{"keytype":"SCHEMA","subject":"{}","version":1,"magic":1}})", subject), value);
 }
 
 // A retry may repeat a record, so the topic itself says what it has got.

@@ -277,6 +277,8 @@ class DrillOperator {
         co_return Outcome<>();
     }
 
+    Task<> outlast_or_work(bool outlasts) { return outlasts ? outlast_tombstones() : work(); }
+
     /// The source deletes keys, and then removes their tombstones.
     Task<> outlast_tombstones() {
         note("long absence");
@@ -292,7 +294,7 @@ class DrillOperator {
 
     Task<> pause() {
         co_await insist("pause", [this] { return client::pause_copies(at(copy())); });
-        co_await (random_.coin() ? outlast_tombstones() : work());
+        co_await outlast_or_work(random_.coin());
         co_await insist("resume", [this] { return client::resume_copies(at(copy())); });
     }
 
@@ -307,14 +309,14 @@ class DrillOperator {
         co_await insist("failover", [this] { return client::fail_over(at(copy())); });
         mirror_.source = copy();
         co_await write_astray(copy_site());
-        co_await (random_.chance(300) ? outlast_tombstones() : work());
+        co_await outlast_or_work(random_.chance(300));
         co_await attach_and_restore();
     }
 
     Task<> drill() {
         co_await insist("failover in a drill", [this] { return client::fail_over(at(copy())); });
         for (std::uint64_t count = random_.below(4); count > 0; --count) co_await err_in_drill();
-        co_await (random_.chance(150) ? outlast_tombstones() : work());
+        co_await outlast_or_work(random_.chance(150));
         co_await attach_and_restore();
     }
 
@@ -327,8 +329,11 @@ class DrillOperator {
                 co_await trim_once(copy_site(), name, draw_offset(ledger));
                 break;
             case 1:
-                co_await (random_.coin() ? set_for_a_while(plain_topic, "cleanup.policy", "compact", "delete")
-                                         : set_for_a_while(compacted_topic, "cleanup.policy", "delete", "compact"));
+                if (random_.coin()) {
+                    co_await set_for_a_while(plain_topic, "cleanup.policy", "compact", "delete");
+                } else {
+                    co_await set_for_a_while(compacted_topic, "cleanup.policy", "delete", "compact");
+                }
                 break;
             case 2:
                 co_await set_for_a_while(plain_topic, "retention.ms", "1", "-1");

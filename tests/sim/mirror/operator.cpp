@@ -45,7 +45,8 @@ class MirrorOperator {
         // NOLINTNEXTLINE(*-capturing-lambda-coroutines): the lambda outlives the awaited call.
         co_await insist("promote", [this]() -> Task<Outcome<>> {
             const auto promoted = co_await client::promote_copies(at(copy()));
-            co_return co_await obey(promoted ? Outcome<>() : std::unexpected(promoted.error()));
+            const Outcome<> outcome = promoted ? Outcome<>() : std::unexpected(promoted.error());
+            co_return co_await obey(outcome);
         });
         for (const unsigned site : {0U, 1U})
             co_await insist("the last reading", [this, site] { return read_site(site); });
@@ -184,7 +185,8 @@ class MirrorOperator {
         CLI_CO_TRY(overview, co_await client::fetch_mirrors(sites_[copy()]));
         result = overview.topics[mirrored_topic_name].state == MirrorState::promoted;
         // Only the controller knows for sure.
-        co_return co_await (result ? client::fail_over(at(copy())) : client::resume_copies(at(copy())));
+        if (result) co_return co_await client::fail_over(at(copy()));
+        co_return co_await client::resume_copies(at(copy()));
     }
 
     Task<> fail_over_and_back() {

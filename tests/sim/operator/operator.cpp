@@ -148,9 +148,9 @@ class Operator {
 
     Task<> wait() {
         desk_.begin_step("wait");
-        co_await desk_.sleep(random_.coin()
-                                 ? random_.duration(1s, 12s)
-                                 : std::chrono::milliseconds(std::min<std::int64_t>(ledger_.delay_ms, 20'000)) + 1s);
+        const auto delay = std::chrono::milliseconds(std::min<std::int64_t>(ledger_.delay_ms, 20'000));
+        const auto pause = random_.coin() ? random_.duration(1s, 12s) : delay + 1s;
+        co_await desk_.sleep(pause);
     }
 
     Task<> lose_object() {
@@ -466,7 +466,8 @@ class Operator {
     // The end.
 
     Task<> heal() {
-        co_await change_delay(static_cast<std::int64_t>(random_.coin() ? 0 : random_.between(1'000, 5'000)));
+        const auto delay_ms = static_cast<std::int64_t>(random_.coin() ? 0 : random_.between(1'000, 5'000));
+        co_await change_delay(delay_ms);
         desk_.begin_step("heal");
         stage_.are_writers_stopped = true;
         const Timestamp began = stage_.now();

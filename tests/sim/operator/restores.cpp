@@ -61,7 +61,8 @@ class Restore {
     Task<> run() {
         options_.wait = 20s;
         for (int number = 1; number <= max_attempts; ++number) {
-            co_await try_once(number <= 2 && random_.chance(300));
+            const bool is_interrupted = number <= 2 && random_.chance(300);
+            co_await try_once(is_interrupted);
             co_await desk_.settle();
             if (attempt_.has_succeeded() || !prepare_repetition()) break;
             if (number > 1) co_await desk_.await([this] { return stage_.store.is_failing() ? "the store fails" : ""; });

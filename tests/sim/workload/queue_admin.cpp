@@ -124,7 +124,10 @@ class QueueAdmin {
 
         queue_.is_over = true;
         complaint = "the share group is not deleted";
-        while (queue_.active > 0 || !co_await try_delete()) co_await pause();
+        for (;;) {
+            if (queue_.active <= 0 && co_await try_delete()) break;
+            co_await pause();
+        }
         std::optional<PartitionOffsets> rest;
         while (!rest) rest = co_await describe();
         if (std::ranges::any_of(*rest, [](const auto& partition) { return partition.start_offset != no_offset; }))

@@ -82,7 +82,8 @@ class ShareFetcher {
         while (goes_on && is_wanted() && !misbehaves(10)) {
             if (misbehaves(15)) co_await session_.pause(milliseconds(0), 2 * queue_.lock_duration);
             const bool only_acknowledges = !held_.empty() && session_.random().chance(400);
-            goes_on = only_acknowledges ? co_await acknowledge() : co_await fetch();
+            auto step = only_acknowledges ? acknowledge() : fetch();
+            goes_on = co_await std::move(step);
             if (goes_on && queue_.has_foreign_releases && misbehaves(300)) goes_on = co_await release_foreign_record();
             if (!held_.empty()) co_await session_.pause(milliseconds(0), milliseconds(40));
         }

@@ -247,7 +247,8 @@ TEST_F(ServerTest, AServerStopsWithoutHavingServedAListener) {
     struct Body {
         static Task<bool> run(ServerTest& test) {
             const auto later = test.server->listen("LATER", {"127.0.0.1", 0});
-            co_return later&& co_await test.server->stop(test.in_time());
+            if (!later) co_return false;
+            co_return co_await test.server->stop(test.in_time());
         }
     };
     EXPECT_TRUE(run(Body::run(*this)));

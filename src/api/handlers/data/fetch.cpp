@@ -214,7 +214,8 @@ Answer<net::Response> fetch(Call& call, FetchRequest& request) {
             request.max_wait_ms = std::min(request.max_wait_ms, max_wait_without_lease_ms);
     }
     const auto run = [where, &call, &request, &patience] { return run_fetch(*where, call, request, *patience); };
-    FetchAnswer answer = co_await (where == &call.shell ? run() : runtime::run_on(call.shard(), where->shard, run));
+    auto fetching = where == &call.shell ? run() : runtime::run_on(call.shard(), where->shard, run);
+    FetchAnswer answer = co_await std::move(fetching);
     peer.on_input_end = {};
     peer.on_next_request = {};
     peer.fetch_answered_at = call.shard().now();
