@@ -20,7 +20,7 @@ using runtime::TimePoint;
 namespace {
 
 /// How long a broker may take to answer while others could answer instead. Its machine may be gone.
-constexpr runtime::Duration patience_with_one_of_several = std::chrono::seconds(3);
+constexpr runtime::Duration timeout_with_one_of_several = std::chrono::seconds(3);
 
 /// Without a controller no broker has a lease, and each search waits for those that are gone.
 constexpr runtime::Duration broker_search_interval = std::chrono::seconds(10);
@@ -96,7 +96,7 @@ Task<bool> Session::leave_outdated_broker() {
     std::vector<runtime::Endpoint> others = bootstrap_candidates();
     std::erase(others, last_bootstrap_);
     if (others.empty() || (!current->lacks_lease && !has_leaderless_partition(cluster_))) co_return false;
-    const runtime::Duration timeout = std::min(options_.timeout, patience_with_one_of_several);
+    const runtime::Duration timeout = std::min(options_.timeout, timeout_with_one_of_several);
     // The lease may have ended or returned since the connection was made.
     const Outcome<> negotiated = co_await negotiate(*current, runtime::after(shard_.now(), timeout));
     if (negotiated && !current->lacks_lease) co_return false;
@@ -164,8 +164,8 @@ Task<Outcome<std::shared_ptr<Session::Link>>> Session::make_link(std::optional<N
     for (const runtime::Endpoint& candidate : candidates) {
         if (closed_) co_return std::unexpected(closed_here());
         const bool is_last = &candidate == &candidates.back();
-        const auto patience = is_last ? options_.timeout : std::min(options_.timeout, patience_with_one_of_several);
-        link = co_await connect(candidate, patience, node);
+        const auto timeout = is_last ? options_.timeout : std::min(options_.timeout, timeout_with_one_of_several);
+        link = co_await connect(candidate, timeout, node);
         if (link && !node) last_bootstrap_ = candidate;
         if (link) break;
     }
@@ -327,7 +327,7 @@ Task<Outcome<>> Session::fetch_metadata(const std::optional<std::vector<std::str
     }
     const bool has_others = bootstrap_candidates().size() > 1;
     CallOptions first_try;
-    if (has_others) first_try.timeout = std::min(options_.timeout, patience_with_one_of_several);
+    if (has_others) first_try.timeout = std::min(options_.timeout, timeout_with_one_of_several);
     auto asked = co_await call(request, first_try);
     if (!asked && asked.error().code == FailureKind::timed_out && has_others) asked = co_await call(request);
     CLI_CO_TRY(answer, std::move(asked));
