@@ -6,7 +6,9 @@ import sys
 import orders
 from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
 
-producer = Producer({**orders.CLUSTER, "transactional.id": os.environ["BILLING_ID"], "partitioner": "murmur2_random"})
+settings = {"transactional.id": os.environ["BILLING_ID"], "partitioner": "murmur2_random"}
+# Without this, librdkafka's send_offsets_to_transaction can hang after the group's coordinator has failed.
+producer = Producer({**orders.CLUSTER, **settings, "connections.max.idle.ms": 10_000})
 producer.init_transactions()  # aborts a transaction that the last run has left open
 group = {"group.id": "billing", "auto.offset.reset": "earliest", "enable.auto.commit": False}
 consumer = Consumer({**orders.CLUSTER, **group})
