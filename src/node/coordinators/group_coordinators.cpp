@@ -37,7 +37,7 @@ void GroupCoordinators::forget_topics(std::vector<coordinator::ForgetTopics::Top
             runtime::spawn(driver->shard(),
                            [](std::shared_ptr<GroupDriver> on,
                               std::shared_ptr<const coordinator::ForgetTopics> what) -> Task<void> {
-                               co_await on->call<coordinator::Forgotten>(on->shard(), *what, {});
+                               static_cast<void>(co_await on->call<coordinator::Forgotten>(on->shard(), *what, {}));
                            }(driver, request));
         });
     }

@@ -40,7 +40,7 @@ Task<Result<>> PartitionManager::take_in(storage::TopicPartition name, std::stri
     if (taken) {
         directory_.expect(name, std::move(offsets));
     } else {
-        co_await take_away({{.partition = name, .from = {}, .to = {}}});
+        static_cast<void>(co_await take_away({{.partition = name, .from = {}, .to = {}}}));
     }
     co_return taken;
 }

@@ -33,7 +33,7 @@ Task<void> PartitionManager::maintain(runtime::Gate::Hold hold) {
         while (!closing_ && shard_.now() < next && !retention_.has_trimmed()) co_await changed_.wait(next);
         if (closing_ || directory_.is_offline()) break;
         // What fails here waits for the regular retention.
-        if (retention_.has_trimmed()) co_await retention_.apply_to_trimmed();
+        if (retention_.has_trimmed()) static_cast<void>(co_await retention_.apply_to_trimmed());
         if (shard_.now() >= next_space) {
             const Result<> measured =
                 co_await runtime::run_blocking(world_.disk, shard_, [&directory = directory_]() -> Result<> {
@@ -63,7 +63,7 @@ Task<void> PartitionManager::maintain(runtime::Gate::Hold hold) {
         }
         if (retry_due()) listener_.on_retry_due();
         if (shard_.now() >= next_checkpoint) {
-            co_await checkpoints_.write();
+            static_cast<void>(co_await checkpoints_.write());
             next_checkpoint = runtime::after(shard_.now(), times_.checkpoint_interval);
         }
     }
