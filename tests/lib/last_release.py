@@ -44,7 +44,9 @@ def _build(commit, folder):
         built.mkdir()
         subprocess.run(["tar", "-x", "-C", sources], input=archive.stdout, check=True)
         environment = {**os.environ, "MOLDAU_COMMIT": commit}
-        subprocess.run([sources / "dev", "build", "release", "moldau"], env=environment, stdout=sys.stderr, check=True)
+        # No test measures 0.4, so the quick build of `./dev run` suffices for it.
+        command = ["run", "--help"] if commit == RELEASE_0_4 else ["build", "release", "moldau"]
+        subprocess.run([sources / "dev", *command], env=environment, stdout=sys.stderr, check=True)
         shutil.copy(sources / "build/release/moldau", built)
         built.rename(folder)
 
