@@ -18,4 +18,6 @@ moldau_cold(moldau_request_fuzzer)
 
 add_test(NAME sim.requests COMMAND moldau_request_fuzzer --seeds 1..$<IF:$<BOOL:${MOLDAU_SANITIZE}>,2,20>)
 add_test(NAME sim.settings COMMAND moldau_request_fuzzer --settings)
-set_tests_properties(sim.requests sim.settings PROPERTIES TIMEOUT ${MOLDAU_COMPUTE_TIMEOUT})
+# The log rejects a later batch of a consumer group's target assignment.
+add_test(NAME sim.requests.partial_target COMMAND moldau_request_fuzzer --seed 7490409000609)
+set_tests_properties(sim.requests sim.settings sim.requests.partial_target PROPERTIES TIMEOUT ${MOLDAU_COMPUTE_TIMEOUT})

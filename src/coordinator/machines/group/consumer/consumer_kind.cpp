@@ -82,13 +82,16 @@ void ConsumerGroup::check_invariants(const Group& group, const Timers& timers) c
     MOLDAU_ASSERT(target_epoch() <= epoch());
     PartitionSet held;
     PartitionSet targeted;
+    // While the target is behind, the log may have taken only the first batches of the next one.
+    const bool is_target_whole = target_epoch() == epoch();
     for (const auto& [member_id, member] : members()) {
         MOLDAU_ASSERT(member.progress.epoch <= target_epoch());
         assert_instance_held(*this, member.subscription.instance_id, member_id);
         // A member that falls silent loses its partitions.
         MOLDAU_ASSERT(timers.is_set({TimerKey::Kind::session, group.id, member_id}));
         assert_exclusive(held_partitions(member.progress), held);
-        if (const SharedAssignment target = target_of(member_id)) assert_exclusive(*target, targeted);
+        const SharedAssignment target = target_of(member_id);
+        if (target && is_target_whole) assert_exclusive(*target, targeted);
     }
     for (const auto& [topic, index] : held) MOLDAU_ASSERT(is_held(topic, index));
 }
