@@ -141,21 +141,41 @@ class OriginTest(WholeBackups):
         site.run(*self.restore, "--execute")
         self.assertEqual(site.read("t"), [*RECORDS, *MORE, "last"])
 
-    def test_restore_leaves_out_segments_of_a_clone_that_wrote_no_backup(self):
+    def clone_without_backups(self, copy):
+        without_backups = {"moldau.remote.backup.interval.ms": 0, backups.RECORDS_KEY: "false"}
+        return MoldauBroker(copy, overrides=SETTINGS | self.settings | self.store | without_backups)
+
+    def test_clone_without_backups_stops_until_it_is_declared_the_original(self):
         tiers.create(self.old, "t", segment_ms=200)
         self.back_up("t")
         self.await_copies(self.old_node, "t", len(RECORDS))
         copy = self.copy_disk()
-        # The original's metadata stays ahead, so the clone recognises it before it writes a backup.
+        # The original's metadata stays ahead, so the clone recognises it at once.
         self.old.run("topic", "create", "wide", "--partitions", 200)
         self.back_up("t", MORE)
-        settings = SETTINGS | self.settings | self.store
-        # Without backups, the clone does not notice the original.
-        without_backups = {"moldau.remote.backup.interval.ms": 0, backups.RECORDS_KEY: "false"}
-        with MoldauBroker(copy, overrides=settings | without_backups) as clone:
+        self.old_node.kill()
+        clone = self.enterContext(self.clone_without_backups(copy))
+        processes.wait_until(lambda: any("is a clone" in line for line in clone.server.lines()), "the warning", 20)
+        self.assertTrue(list(self.root.glob("moldau/*/clone")))
+        site = Site(clone.address)
+        processes.wait_until(lambda: "moldau.remote.clone" in site.run("config", "describe", "--brokers"), "the mark")
+        site.run("config", "alter", "--brokers", "--add", "moldau.remote.clone=false")
+        site.write("t", OTHER, *tiers.SMALL_BATCHES)
+        self.await_copies(clone, "t", len(RECORDS + OTHER))
+
+    def test_restore_leaves_out_segments_of_a_clone_that_wrote_no_backup(self):
+        tiers.create(self.old, "t", segment_ms=200)
+        self.back_up("t")
+        self.await_copies(self.old_node, "t", len(RECORDS))
+        # The original is down, so the clone sees no sign of it, and copies segments.
+        self.old_node.stop()
+        shutil.copytree(self.old_node.data, self.directory / "copy" / "data")
+        with self.clone_without_backups(self.directory / "copy") as clone:
             Site(clone.address).write("t", OTHER, *tiers.SMALL_BATCHES)
             self.await_copies(clone, "t", len(RECORDS + OTHER))
-        self.enterContext(MoldauBroker(copy, overrides=settings))
+            processes.wait_until(lambda: list(self.root.glob("moldau/*/clone")), "the notice")
+        self.old_node.start()
+        self.back_up("t", MORE)
         backups.wait_for(self.root, lambda each: "foreign_segments" in json.dumps(each), "the clone's segments")
         processes.wait_until(lambda: not list(self.root.glob("moldau/*/clone")), "the removal of the notice")
         self.old_node.kill()

@@ -81,6 +81,9 @@ class Writer {
     TopicId owner() const { return owner_; }
     /// Writes a backup unless the newest one is recent and says the same, and removes obsolete backups and packs.
     runtime::Task<RoundReport> run_round(RoundOptions options);
+    /// Takes the place of `run_round` in a cluster whose backups are turned off: only finds out whether it is a clone.
+    /// Returns the reason if it is. A failure of the store gives no result, and the next call tries again.
+    runtime::Task<std::optional<std::string>> watch_for_original(RoundOptions options);
     /// Lets a round end soon. The caller closes the session.
     void close();
 
@@ -88,15 +91,18 @@ class Writer {
     /// Runs `work` on a worker.
     runtime::Task<client::Outcome<>> with_store(RoundReport& report, std::function<Result<>()> work);
     runtime::Task<client::Outcome<>> try_round(const RoundOptions& options, RoundReport& report);
+    runtime::Task<client::Outcome<>> try_watch(const RoundOptions& options, RoundReport& report);
     runtime::Task<client::Outcome<Backup>> collect(const RoundOptions& options, RoundReport& report);
 
-    /// Takes the newest backup as the one to continue.
-    runtime::Task<client::Outcome<>> begin(const RoundOptions& options, RoundReport& report);
-    /// Fails if a backup of another history has appeared, and this cluster is the clone. Notes in `next` if
-    /// another cluster is a clone of this one.
-    client::Outcome<> judge_other_writers(const RoundOptions& options, Backup& next, RoundReport& report);
+    /// Takes the newest backup as the one to continue. Returns whether it is of another history.
+    runtime::Task<client::Outcome<bool>> begin(const RoundOptions& options, RoundReport& report);
+    void begin_new_history();
+    /// Fails if a backup of another history has appeared, and this cluster is the clone. Returns the addresses of
+    /// the clones of this cluster that have written one.
+    client::Outcome<std::vector<std::string>> judge_other_writers(const RoundOptions& options, RoundReport& report);
     /// Tells the original that this clone may have copied segments. A clone often stops before its first backup.
-    runtime::Task<> leave_clone_notice(RoundReport& report);
+    runtime::Task<client::Outcome<>> leave_clone_notice(RoundReport& report);
+    runtime::Task<> tell_original(RoundReport& report);
     runtime::Task<client::Outcome<>> find_foreign_segments(const RoundOptions& options, Backup& next,
                                                            RoundReport& report);
 
@@ -122,6 +128,7 @@ class Writer {
     std::optional<Timestamp> last_name_;   ///< if this writer has stored it
     PackSizes stored_packs_;               ///< by the last listing
     bool has_clone_notice_ = false;        ///< likewise
+    bool has_left_notice_ = false;         ///< this writer has stored one
     std::optional<Timestamp> busy_since_;  ///< the first of the rounds that have followed each other without a pause
     std::map<Timestamp, runtime::TimePoint> trial_names_;  ///< of the backups written before the clock was trusted
     std::vector<WriterStamp> other_writers_;               ///< of backups that have appeared in the last listing

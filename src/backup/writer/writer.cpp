@@ -87,7 +87,7 @@ Task<RoundReport> Writer::run_round(RoundOptions options) {
         report.problem = done.error().message;
         report.has_more = false;
     }
-    if (report.is_clone) co_await leave_clone_notice(report);
+    if (report.is_clone) co_await tell_original(report);
     if (!report.has_more) busy_since_.reset();
     has_completed_ = has_completed_ || report.problem.empty();
     if (const auto complete = series_.newest_complete(); complete && !has_completed_)
@@ -102,10 +102,31 @@ Task<RoundReport> Writer::run_round(RoundOptions options) {
     co_return report;
 }
 
+Task<std::optional<std::string>> Writer::watch_for_original(RoundOptions options) {
+    RoundReport report;
+    const Outcome<> done = co_await try_watch(options, report);
+    if (!report.is_clone) co_return std::nullopt;
+    co_await tell_original(report);
+    co_return done.error().message;
+}
+
+Task<Outcome<>> Writer::try_watch(const RoundOptions& options, RoundReport& report) {
+    if (!last_) MOLDAU_CO_CHECK(co_await begin(options, report));
+    // No backup shows this cluster to an original, and it may end before it has seen the original's next one.
+    if (last_->writer && !has_left_notice_) MOLDAU_CO_CHECK(co_await leave_clone_notice(report));
+    const Timestamp now = options.read_clock().earliest;
+    MOLDAU_CO_CHECK(co_await with_store(report, [&] { return read_series(options.delete_delay_ms, now); }));
+    MOLDAU_CO_CHECK(judge_other_writers(options, report));
+    co_return Outcome<>();
+}
+
 Task<Outcome<>> Writer::try_round(const RoundOptions& options, RoundReport& report) {
     const GuardedClock::Reading began = options.read_clock();
     const Timestamp round_start = began.earliest;
-    if (!last_) MOLDAU_CO_CHECK(co_await begin(options, report));
+    if (!last_) {
+        MOLDAU_CO_TRY(is_other_history, co_await begin(options, report));
+        if (is_other_history) begin_new_history();
+    }
     if (!trial_names_.empty()) {
         const runtime::TimePoint steady_now = session_.shard().now();
         const Timestamp now = options.read_clock().earliest;
@@ -129,7 +150,16 @@ Task<Outcome<>> Writer::try_round(const RoundOptions& options, RoundReport& repo
     next.writer->started_at = started_at_;
     next.writer->renewal_ms = options.renewal_ms;
     MOLDAU_CO_CHECK(co_await with_store(report, [&] { return read_series(delay_ms, now); }));
-    MOLDAU_CO_CHECK(judge_other_writers(options, next, report));
+    MOLDAU_CO_TRY(clones, judge_other_writers(options, report));
+    for (const std::string& address : clones)
+        log::warn(
+            "a clone of this cluster at {} has written a backup; the clone stops writing once it sees this cluster's "
+            "next backup",
+            address);
+    if (has_clone_notice_ || !clones.empty()) {
+        other_history_ = Timestamp(0);
+        next.clone_seen_at = options.read_clock().earliest;
+    }
     const Outcome<> stored =
         co_await with_store(report, [&] { return store_backup(std::move(next), deleted, delay_ms, now, report); });
     if (last_name_ && !time.is_trusted) trial_names_.try_emplace(*last_name_, steady_now);
@@ -143,7 +173,7 @@ Task<Outcome<>> Writer::try_round(const RoundOptions& options, RoundReport& repo
     co_return stored ? removed : stored;
 }
 
-Task<Outcome<>> Writer::begin(const RoundOptions& options, RoundReport& report) {
+Task<Outcome<bool>> Writer::begin(const RoundOptions& options, RoundReport& report) {
     MOLDAU_CO_CHECK(co_await with_store(report, [this] { return load_newest(); }));
     const std::optional<WriterStamp> writer = last_->writer;
     const std::optional<Kinship> kinship = writer ? options.kinship_of(*writer) : Kinship::own;
@@ -155,18 +185,20 @@ Task<Outcome<>> Writer::begin(const RoundOptions& options, RoundReport& report) 
     started_at_ = options.read_clock().earliest;
     const bool has_moved = kinship != Kinship::own && kinship != Kinship::ended;
     moved_at_ = has_moved ? started_at_ : writer ? writer->moved_at : Timestamp(0);
-    if (!has_moved || kinship == Kinship::readdressed) co_return Outcome<>();
+    co_return kinship == Kinship::replaced || kinship == Kinship::other;
+}
+
+void Writer::begin_new_history() {
     log::warn(
         "the newest backup is of another history of this cluster, as after its disks were put back from a copy. "
         "All records are backed up again; earlier backups keep theirs for moldau.remote.delete.delay.ms");
     forget_records(*last_);
     other_history_ = std::exchange(last_->forked_at, series_.newest().value() + 1);
     lists_segments_ = true;
-    co_return Outcome<>();
 }
 
-Outcome<> Writer::judge_other_writers(const RoundOptions& options, Backup& next, RoundReport& report) {
-    bool has_clone = has_clone_notice_;
+Outcome<std::vector<std::string>> Writer::judge_other_writers(const RoundOptions& options, RoundReport& report) {
+    std::vector<std::string> clones;
     for (const WriterStamp& writer : std::exchange(other_writers_, {})) {
         const std::optional<Kinship> kinship = options.kinship_of(writer);
         if (!kinship || kinship == Kinship::own) continue;
@@ -175,22 +207,21 @@ Outcome<> Writer::judge_other_writers(const RoundOptions& options, Backup& next,
         if (has_ended && late_writers_.insert(writer.incarnation).second) continue;
         if (std::pair(moved_at_, started_at_) > std::pair(writer.moved_at, writer.started_at))
             return found_original(writer, report);
-        log::warn(
-            "a clone of this cluster at {} has written a backup; the clone stops writing once it sees this cluster's "
-            "next backup",
-            writer.address);
-        has_clone = true;
+        clones.push_back(writer.address);
     }
-    if (!has_clone) return {};
-    other_history_ = Timestamp(0);
-    next.clone_seen_at = options.read_clock().earliest;
-    return {};
+    return clones;
 }
 
-Task<> Writer::leave_clone_notice(RoundReport& report) {
+Task<Outcome<>> Writer::leave_clone_notice(RoundReport& report) {
     const std::string key = store_.prefix + clone_notice_key(owner_);
     const Outcome<> left = co_await with_store(
         report, [&] { return store_.objects->put_short_lived(key, objects::Content::of(bytes_of("clone\n"))); });
+    has_left_notice_ = left.has_value();
+    co_return left;
+}
+
+Task<> Writer::tell_original(RoundReport& report) {
+    const Outcome<> left = co_await leave_clone_notice(report);
     if (!left) log::warn("this clone cannot tell the original cluster about itself: {}", left.error().message);
 }
 

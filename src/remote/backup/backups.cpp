@@ -24,6 +24,8 @@ constexpr int max_early_retries = 3;
 /// An idle cluster writes a backup this often, so that the age of the newest one shows whether backups still work.
 constexpr int intervals_per_renewal = 10;
 constexpr runtime::Duration shortest_renewal = std::chrono::minutes(10);
+/// Between the rounds while backups are turned off.
+constexpr runtime::Duration watch_interval = std::chrono::minutes(1);
 
 runtime::Duration time_for_packs(runtime::Duration interval) {
     return std::min(interval / 2, longest_time_for_packs);
@@ -60,9 +62,10 @@ Backups::Backups(runtime::Shard& shard, const node::Node& node, Feed& feed, Buck
       node_(node),
       feed_(feed),
       bucket_(bucket),
-      interval_(interval),
+      writes_backups_(interval > runtime::Duration()),
+      interval_(writes_backups_ ? interval : watch_interval),
       client_(shard, node.options(), local, "moldau-backup", cluster_timeout) {
-    if (interval > runtime::Duration()) scheduler_.spawn(run());
+    scheduler_.spawn(run());
 }
 
 void Backups::on_topics_changed() {
@@ -76,7 +79,7 @@ bool Backups::owes_backups() const {
 }
 
 std::string Backups::obstacle() const {
-    return interval_ == runtime::Duration() && owes_backups() ? "moldau.remote.backup.interval.ms is 0 there" : "";
+    return !writes_backups_ && owes_backups() ? "moldau.remote.backup.interval.ms is 0 there" : "";
 }
 
 runtime::Duration Backups::failing_for() const {
@@ -104,7 +107,7 @@ Task<void> Backups::run() {
         const runtime::TimePoint began = shard_.now();
         const std::optional<TopicId> owner = find_owner();
         if (writer_ && writer_->owner() != owner) writer_.reset();
-        overdue_at_ = began + time_for_packs(interval_) + shortest_backup_interval;
+        if (writes_backups_) overdue_at_ = began + time_for_packs(interval_) + shortest_backup_interval;
         backup::RoundReport report = owner ? co_await run_round(*owner) : backup::RoundReport();
         if (scheduler_.is_stopped()) break;
         // The topic is created within moments of the setting, so only a second round without it is a failure.
@@ -129,7 +132,7 @@ void Backups::take_report(backup::RoundReport report) {
     bucket_.traffic().uploaded_bytes += report.uploaded_bytes;
     if (report.has_store_failed) ++bucket_.traffic().failures.at(std::to_underlying(Operation::backup));
     if (report.problem.empty()) {
-        if (failing_since_ && writer_) log::info("the backup to remote storage is complete again");
+        if (failing_since_ && writer_ && writes_backups_) log::info("the backup to remote storage is complete again");
         failing_since_.reset();
     } else if (!failing_since_) {
         failing_since_ = std::min(shard_.now() - runtime::duration_of_ms(report.overdue_ms), overdue_at_);
@@ -148,8 +151,12 @@ Task<backup::RoundReport> Backups::run_round(TopicId owner) {
     const std::optional<std::string> setting = node_.config(*node_.view(shard_).image).broker_value(key);
     const bool replaces_others = setting && !metadata::parse_boolean(*setting);
     if (replaces_others) original_.clear();
+    // The setting stays until this cluster has written the newest backup.
+    if (replaces_others && !writes_backups_) co_return backup::RoundReport();
     if (replaces_others || (!setting && original_.empty())) {
-        backup::RoundReport report = co_await write_backup(owner, replaces_others);
+        Task<backup::RoundReport> round =
+            writes_backups_ ? write_backup(owner, replaces_others) : watch_for_original(owner);
+        backup::RoundReport report = co_await std::move(round);
         // After a failure the next round tries again.
         if (replaces_others && report.problem.empty())
             static_cast<void>(co_await client::change_configs(client_.session, cluster, {}, std::vector{key}, false));
@@ -195,13 +202,29 @@ backup::WriterStamp Backups::own_stamp() const {
     return {broker->id, broker->incarnation_id, image.provenance.last_offset, address_of(*broker)};
 }
 
+void Backups::open_writer(TopicId owner) {
+    const RemoteOptions& options = bucket_.options();
+    writer_.emplace(client_.session, backup::Store{&options.store, options.key_prefix}, options.requests, owner,
+                    node_.cluster_id());
+}
+
 Task<backup::RoundReport> Backups::write_backup(TopicId owner, bool replaces_others) {
     if (!writer_) {
-        const RemoteOptions& options = bucket_.options();
-        writer_.emplace(client_.session, backup::Store{&options.store, options.key_prefix}, options.requests, owner,
-                        node_.cluster_id());
+        open_writer(owner);
         log::info("this broker writes the backups of the cluster, as {}", owner);
     }
+    return writer_->run_round(round_options(owner, replaces_others));
+}
+
+Task<backup::RoundReport> Backups::watch_for_original(TopicId owner) {
+    // Only backups show an original.
+    if (!metadata::has_written_backups(*node_.view(shard_).image, owner)) co_return backup::RoundReport();
+    if (!writer_) open_writer(owner);
+    const std::optional<std::string> original = co_await writer_->watch_for_original(round_options(owner, false));
+    co_return backup::RoundReport{.problem = original.value_or(""), .is_clone = original.has_value()};
+}
+
+backup::RoundOptions Backups::round_options(TopicId owner, bool replaces_others) {
     const std::int64_t delay_ms = metadata::parse_integer(
         node_.config(*node_.view(shard_).image).broker_value("moldau.remote.delete.delay.ms").value_or(""));
     const auto list_topics = [this] {
@@ -209,20 +232,19 @@ Task<backup::RoundReport> Backups::write_backup(TopicId owner, bool replaces_oth
         for (const auto& [name, topic] : node_.view(shard_).image->topics_by_name) names.insert(name);
         return names;
     };
-    return writer_->run_round(
-        {.list_topics = list_topics,
-         .rule_of = [this](const std::string& topic) { return rule_of(topic); },
-         .deleted_segments = [this] { return deleted_segments(); },
-         .is_still_writer = [this, owner] { return !scheduler_.is_stopped() && find_owner() == owner; },
-         .delete_delay_ms = delay_ms,
-         .time_for_packs = time_for_packs(interval_),
-         .read_clock = [this] { return feed_.read_clock(); },
-         .own_stamp = [this] { return own_stamp(); },
-         .kinship_of = [this](const backup::WriterStamp& writer) { return kinship_of(writer); },
-         .may_be_own = [this](const tiering::SegmentName& segment) { return feed_.may_know(segment); },
-         .replaces_others = replaces_others,
-         .expects_backups = metadata::has_written_backups(*node_.view(shard_).image, owner),
-         .renewal_ms = std::max(interval_ * intervals_per_renewal, shortest_renewal) / std::chrono::milliseconds(1)});
+    return {.list_topics = list_topics,
+            .rule_of = [this](const std::string& topic) { return rule_of(topic); },
+            .deleted_segments = [this] { return deleted_segments(); },
+            .is_still_writer = [this, owner] { return !scheduler_.is_stopped() && find_owner() == owner; },
+            .delete_delay_ms = delay_ms,
+            .time_for_packs = time_for_packs(interval_),
+            .read_clock = [this] { return feed_.read_clock(); },
+            .own_stamp = [this] { return own_stamp(); },
+            .kinship_of = [this](const backup::WriterStamp& writer) { return kinship_of(writer); },
+            .may_be_own = [this](const tiering::SegmentName& segment) { return feed_.may_know(segment); },
+            .replaces_others = replaces_others,
+            .expects_backups = metadata::has_written_backups(*node_.view(shard_).image, owner),
+            .renewal_ms = std::max(interval_ * intervals_per_renewal, shortest_renewal) / std::chrono::milliseconds(1)};
 }
 
 backup::TopicRule Backups::rule_of(const std::string& topic) const {

@@ -46,6 +46,10 @@ class Backups {
     /// Sets metadata::backup_owner_key.
     runtime::Task<void> record_owner(TopicId owner);
     runtime::Task<backup::RoundReport> write_backup(TopicId owner, bool replaces_others);
+    /// A round without a backup. Its report has a problem only if this cluster is a clone.
+    runtime::Task<backup::RoundReport> watch_for_original(TopicId owner);
+    void open_writer(TopicId owner);
+    backup::RoundOptions round_options(TopicId owner, bool replaces_others);
     std::optional<backup::Kinship> kinship_of(const backup::WriterStamp& writer) const;
     backup::WriterStamp own_stamp() const;
     backup::TopicRule rule_of(const std::string& topic) const;
@@ -56,7 +60,8 @@ class Backups {
     const node::Node& node_;
     Feed& feed_;
     Bucket& bucket_;
-    const runtime::Duration interval_;  ///< zero: no round runs
+    const bool writes_backups_;  ///< otherwise the rounds only find out whether this cluster is a clone
+    const runtime::Duration interval_;
     const runtime::TimePoint started_at_ = shard_.now();
     background::OwnClient client_;
     std::optional<backup::Writer> writer_;
