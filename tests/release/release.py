@@ -112,4 +112,6 @@ def main(arguments, parts=PARTS, root=ROOT):
 if __name__ == "__main__":
     for number in (signal.SIGTERM, signal.SIGHUP):
         signal.signal(number, signal.default_int_handler)
+    if "--status" in sys.argv:
+        signal.signal(signal.SIGPIPE, signal.SIG_DFL)  # Ends quietly in a pipe such as `| head`.
     sys.exit(main(sys.argv[1:]))
