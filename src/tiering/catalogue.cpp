@@ -173,6 +173,7 @@ Result<std::optional<PartitionKey>> Catalogue::add(RemoteSegment segment, std::o
     MOLDAU_CHECK(take_location(segment, custom_metadata));
     const auto added = std::make_shared<const RemoteSegment>(std::move(segment));
     segments_.emplace(added->name.id, added);
+    copiers_.add(added->name.id);
     std::deque<SegmentPtr>& segments = partitions_[added->partition()].segments;
     segments.insert(place_of(segments, added->name), added);
     return added->partition();
@@ -185,6 +186,9 @@ Result<std::optional<PartitionKey>> Catalogue::change(Uuid id, SegmentState stat
     if (state == SegmentState::delete_finished) {
         deletions_.remove(found->second);
         segments_.erase(found);
+        const auto sibling = segments_.lower_bound(first_id_of_copier(id));
+        if (sibling == segments_.end() || first_id_of_copier(sibling->first) != first_id_of_copier(id))
+            copiers_.remove(id);
         return std::nullopt;
     }
     const auto changed = std::make_shared<RemoteSegment>(*found->second);

@@ -159,6 +159,7 @@ Result<Manifest> parse_manifest(std::string_view text) {
                       static_cast<std::uint64_t>(log_bytes)};
     MOLDAU_CHECK(read_index_parts(member(*root, "segmentIndexes"), manifest));
     MOLDAU_CHECK(read_epochs(member(metadata, "segmentLeaderEpochs"), manifest));
+    manifest.copied_at = Timestamp(integer_member(metadata, "eventTimestampMs").value_or(no_timestamp.value()));
     return manifest;
 }
 

@@ -22,6 +22,7 @@
 #include <moldau/base/bytes.h>
 #include <moldau/base/result.h>
 #include <moldau/storage/leader_epoch_cache.h>
+#include <moldau/tiering/copier.h>
 #include <moldau/tiering/object_names.h>
 
 namespace moldau::tiering {
@@ -103,6 +104,8 @@ class Catalogue {
     /// Has every partition of which a segment has ever been recorded.
     const std::map<PartitionKey, Copies>& partitions() const { return partitions_; }
     const Deletions& deletions() const { return deletions_; }
+    /// Contains all segments() that name a copier.
+    const Copiers& copiers() const { return copiers_; }
     bool knows_topic(TopicId id) const;
 
  private:
@@ -113,6 +116,7 @@ class Catalogue {
     std::map<Uuid, SegmentPtr> segments_;
     std::map<PartitionKey, Copies> partitions_;
     Deletions deletions_;
+    Copiers copiers_;
 };
 
 /// Returns the value of the record that gives `segment` that state.

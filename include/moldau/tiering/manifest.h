@@ -34,6 +34,7 @@ struct Manifest {
     std::uint64_t indexes_bytes = 0;
     std::array<ObjectPart, index_kinds> index_parts{};
     std::vector<storage::EpochStart> epochs{};
+    Timestamp copied_at = no_timestamp;  ///< by the clock of the broker; set only in a parsed manifest
 
     /// Requires: `indexes` has `indexes_bytes`.
     ByteView part_of(ByteView indexes, IndexKind kind) const;

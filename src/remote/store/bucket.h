@@ -35,6 +35,9 @@ class Bucket {
     void leave_to_other_cluster(bool is_left) { is_of_other_cluster_ = is_left; }
     bool is_of_other_cluster() const { return is_of_other_cluster_; }
 
+    /// Returns the number of the next copy of this process.
+    std::uint64_t next_sequence() { return ++sequence_; }
+
     /// Checks the CRCs of the local segment.
     runtime::Task<Result<>> verify(runtime::Shard& home, const storage::SegmentExport& local) const;
     /// Writes the three objects, the manifest last.
@@ -44,7 +47,7 @@ class Bucket {
     runtime::Task<Result<>> remove(runtime::Shard& home, const tiering::RemoteSegment& segment);
     /// Succeeds if this broker can read all three objects, and they have their sizes.
     runtime::Task<Result<>> confirm(runtime::Shard& home, const tiering::RemoteSegment& segment);
-    /// Returns true if any of them exists. A copy's id is random, so no other store has one.
+    /// Returns true if any of them exists. A copy's id is unique, so no other store has one.
     runtime::Task<Result<bool>> has_any_object(runtime::Shard& home, const tiering::RemoteSegment& segment);
 
     runtime::Task<Result<tiering::SegmentIndex>> load_index(runtime::Shard& home, const tiering::RemoteSegment& segment,
@@ -94,6 +97,7 @@ class Bucket {
     const NodeId self_;
     const RemoteOptions options_;
     BucketTraffic traffic_;
+    std::atomic<std::uint64_t> sequence_ = 0;
     std::atomic<bool> is_cancelled_ = false;
     std::atomic<bool> is_of_other_cluster_ = false;
 };

@@ -28,6 +28,7 @@ TEST(Manifest, OfThePluginDescribesTheSegmentOfItsKey) {
     EXPECT_EQ(name.kind, ObjectKind::indexes);
     EXPECT_EQ(manifest.segment, name.segment);
     EXPECT_EQ(manifest.end, Offset(2056));
+    EXPECT_EQ(manifest.copied_at, Timestamp(1798444991742));
     EXPECT_EQ(manifest.log_bytes, 1'034'192U);
     EXPECT_EQ(manifest.indexes_bytes, 292U);
 }
