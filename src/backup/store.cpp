@@ -97,11 +97,9 @@ Result<Backup> read_backup(const Store& store, const BackupName& name) {
 
 Result<OwnObjects> list_own_objects(const Store& store, TopicId owner) {
     OwnObjects objects;
-    const std::string notice = clone_notice_key(owner);
     MOLDAU_CHECK(list_folder(store, owner_folder(owner), [&](std::string_view key, std::uint64_t size_bytes) {
         if (const auto name = parse_backup_name(key)) objects.backups.insert(name->time);
         if (const auto name = parse_pack_name(key, owner)) objects.packs[*name] = size_bytes;
-        if (key == notice) objects.has_clone_notice = true;
     }));
     return objects;
 }

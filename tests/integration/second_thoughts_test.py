@@ -156,32 +156,84 @@ class OriginTest(WholeBackups):
         self.old_node.kill()
         clone = self.enterContext(self.clone_without_backups(copy))
         processes.wait_until(lambda: any("is a clone" in line for line in clone.server.lines()), "the warning", 20)
-        self.assertTrue(list(self.root.glob("moldau/*/clone")))
         site = Site(clone.address)
         processes.wait_until(lambda: "moldau.remote.clone" in site.run("config", "describe", "--brokers"), "the mark")
         site.run("config", "alter", "--brokers", "--add", "moldau.remote.clone=false")
         site.write("t", OTHER, *tiers.SMALL_BATCHES)
         self.await_copies(clone, "t", len(RECORDS + OTHER))
 
-    def test_restore_leaves_out_segments_of_a_clone_that_wrote_no_backup(self):
+    def fill_tiered(self):
         tiers.create(self.old, "t", segment_ms=200)
         self.back_up("t")
         self.await_copies(self.old_node, "t", len(RECORDS))
-        # The original is down, so the clone sees no sign of it, and copies segments.
+        backups.wait_for(self.root, lambda each: backups.partition(each, "t")["copied_end"] == len(RECORDS))
+
+    def copy_segments_unseen(self):
+        """Stops the original. A node from a copy of its disk then adds remote segments, but no backup."""
         self.old_node.stop()
         shutil.copytree(self.old_node.data, self.directory / "copy" / "data")
         with self.clone_without_backups(self.directory / "copy") as clone:
             Site(clone.address).write("t", OTHER, *tiers.SMALL_BATCHES)
             self.await_copies(clone, "t", len(RECORDS + OTHER))
-            processes.wait_until(lambda: list(self.root.glob("moldau/*/clone")), "the notice")
+
+    def test_restore_leaves_out_segments_of_a_clone_that_the_original_never_saw(self):
+        self.fill_tiered()
+        self.copy_segments_unseen()
         self.old_node.start()
         self.back_up("t", MORE)
-        backups.wait_for(self.root, lambda each: "foreign_segments" in json.dumps(each), "the clone's segments")
-        processes.wait_until(lambda: not list(self.root.glob("moldau/*/clone")), "the removal of the notice")
         self.old_node.kill()
         _, site, _ = self.start()
+        plan = site.json(*self.restore, "--execute")
+        self.assertTrue(site.read("t") == RECORDS + MORE)
+        starts = [each["start"] for each in plan["omissions"] if "no backup lists" in each["reason"]]
+        self.assertEqual(min(starts), len(RECORDS))
+
+    def test_restore_asks_about_segments_of_a_broker_that_started_after_the_last_backup(self):
+        self.fill_tiered()
+        self.copy_segments_unseen()
+        _, site, _ = self.start()
+        message = site.rejects(*self.restore, "--execute")
+        self.assertRegex(message, "offsets 1000 to 1599 of t-0 .*--accept-unconfirmed")
+        self.assertNotIn("t", site.run("topic", "list").split())
+        for flag, expected in (("--accept-loss", RECORDS), ("--accept-unconfirmed", RECORDS + OTHER)):
+            name = flag.strip("-")
+            site.run(*self.restore, "--topics", "t", "--as", name, flag, "--execute")
+            self.assertTrue(site.read(name) == expected, flag)
+
+    def test_copy_of_running_disks_leaves_out_the_later_segments_of_its_source(self):
+        self.fill_tiered()
+        self.old_node.server.pause()
+        shutil.copytree(self.old_node.data, self.directory / "copy" / "data")
+        earlier = {path: path.read_bytes() for path in self.root.glob("moldau/*/*/*")}
+        self.old_node.server.resume()
+        self.old.write("t", OTHER, *tiers.SMALL_BATCHES)
+        self.await_copies(self.old_node, "t", len(RECORDS + OTHER))
+        self.old_node.kill()
+        # As if the source had been lost before its next backup.
+        for path in self.root.glob("moldau/*/*/*"):
+            path.unlink()
+        for path, content in earlier.items():
+            path.write_bytes(content)
+        with MoldauBroker(self.directory / "copy", overrides=SETTINGS | self.settings | self.store) as copy:
+            Site(copy.address).write("t", MORE, *tiers.SMALL_BATCHES)
+            backups.wait_for_end(self.root, "t", len(RECORDS + MORE))
+        _, site, _ = self.start()
         site.run(*self.restore, "--execute")
-        self.assertEqual(site.read("t"), RECORDS + MORE)
+        self.assertTrue(site.read("t") == RECORDS + MORE)
+
+    def test_time_does_not_choose_the_backup_of_a_clone(self):
+        self.back_up("t")
+        # The copy is newer than all backups, so the clone takes itself for the same cluster at a new address.
+        self.old_node.server.pause()
+        shutil.copytree(self.old_node.data, self.directory / "copy" / "data")
+        with MoldauBroker(self.directory / "copy", overrides=SETTINGS | self.settings | self.store) as clone:
+            Site(clone.address).write("t", OTHER)
+            backups.wait_for_end(self.root, "t", len(RECORDS + OTHER))
+        during_clone = backups.now()
+        self.old_node.server.resume()
+        backups.wait_for(self.root, lambda each: each.get("clone_writers"), "a backup that names the clone")
+        self.old.run(*self.restore, "--topics", "t", "--as", "then", "--at", during_clone, "--execute")
+        self.assertTrue(self.old.read("then") == RECORDS)
 
 
 class PlanTest(WholeBackups):

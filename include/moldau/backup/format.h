@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -13,6 +14,7 @@
 #include <moldau/base/result.h>
 #include <moldau/registry/merge.h>
 #include <moldau/storage/leader_epoch_cache.h>
+#include <moldau/tiering/copier.h>
 
 namespace moldau::backup {
 
@@ -77,6 +79,13 @@ struct WriterStamp {
     bool operator==(const WriterStamp&) const = default;
 };
 
+/// The remote segments that belong to the cluster.
+struct OwnCopies {
+    tiering::Copiers copiers{};
+    bool is_complete = true;  ///< false if the writer's catalogue or metadata may have lacked some
+    bool operator==(const OwnCopies&) const = default;
+};
+
 struct Backup {
     using Offsets = std::map<std::int32_t, Offset>;  ///< by partition
     struct Topic {
@@ -110,9 +119,9 @@ struct Backup {
     std::vector<std::string> left_out{};              ///< names the first entries that were too large
     std::int64_t left_out_count = 0;
     std::optional<WriterStamp> writer{};
-    Timestamp forked_at = no_timestamp;  ///< earlier backups are of another history, whose disks were replaced
-    /// When a clone's backup or notice was last seen. It is set while the writer looks for that clone's segments.
-    Timestamp clone_seen_at = no_timestamp;
+    Timestamp forked_at = no_timestamp;     ///< earlier backups are of another history, whose disks were replaced
+    std::optional<OwnCopies> own_copies{};  ///< `nullopt` in the backups of Moldau 0.5
+    std::set<Uuid> clone_writers{};  ///< the incarnations of the clones that have written backups under this owner
 
     /// Returns "orders-0" and so on.
     std::vector<std::string> lagging_partitions() const;

@@ -17,8 +17,6 @@ inline constexpr std::string_view origin_key = "moldau.mirror.source.backup";
 
 /// `owner`: the id of the cluster's `__remote_log_metadata`, because clusters may share their own ids.
 std::string owner_folder(TopicId owner);
-/// A clone writes this object when it stops using the store, and the original removes it.
-std::string clone_notice_key(TopicId owner);
 
 struct BackupName {
     TopicId owner;

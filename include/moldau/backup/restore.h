@@ -12,6 +12,7 @@
 
 #include <moldau/backup/restoration.h>
 #include <moldau/backup/store.h>
+#include <moldau/backup/unknown_copies.h>
 #include <moldau/client/session.h>
 #include <moldau/declared/state.h>
 #include <moldau/runtime/disk.h>
@@ -31,6 +32,7 @@ struct RestoreOptions {
     std::map<std::string, std::string> settings{};  ///< replace those of the restored topics
     GapRule gap_rule = GapRule::stop_before_first;
     bool accepts_loss = false;
+    bool accepts_unconfirmed = false;                   ///< takes the UnknownCopies, because no clone has run
     runtime::Duration wait = std::chrono::minutes(10);  ///< for the replicas, in each step
     bool checks_extents = false;                        ///< the plan reads them, and takes only their intact batches
 
@@ -86,6 +88,7 @@ struct RestorePlan {
     bool is_own_backup = false;                     ///< of the cluster that is restored into
     Timestamp forked_at = no_timestamp;             ///< of its owner's newest backup
     std::map<Uuid, Timestamp> foreign_segments{};   ///< likewise
+    std::optional<KnownCopies> known_copies{};      ///< of both backups; `nullopt` if the chosen one lists none
     std::vector<registry::MergedId> schemas{};
     bool has_met_damage = false;  ///< of the execution; a plan with `checks_extents` names what is lost
     std::vector<Omission> omissions{};

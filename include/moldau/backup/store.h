@@ -52,7 +52,6 @@ Result<Backup> read_backup(const Store& store, const BackupName& name);
 struct OwnObjects {
     std::set<Timestamp> backups;
     PackSizes packs;
-    bool has_clone_notice = false;
 };
 /// Lists the backups and packs of one cluster.
 Result<OwnObjects> list_own_objects(const Store& store, TopicId owner);

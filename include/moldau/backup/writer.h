@@ -50,6 +50,7 @@ struct RoundOptions {
     std::function<std::optional<Kinship>(const WriterStamp&)> kinship_of{};
     /// Returns false if this cluster has certainly not copied the segment.
     std::function<bool(const tiering::SegmentName&)> may_be_own{};
+    std::function<OwnCopies()> list_own_copies{};
     bool replaces_others = false;  ///< the operator has declared any other writer gone
     bool expects_backups = false;  ///< the cluster has written some, so a store without any is the wrong one
     std::int64_t renewal_ms = 0;   ///< after this time an unchanged backup is written again; 0: never
@@ -97,12 +98,11 @@ class Writer {
     /// Takes the newest backup as the one to continue. Returns whether it is of another history.
     runtime::Task<client::Outcome<bool>> begin(const RoundOptions& options, RoundReport& report);
     void begin_new_history();
-    /// Fails if a backup of another history has appeared, and this cluster is the clone. Returns the addresses of
+    /// Fails if a backup of another history has appeared, and this cluster is the clone. Returns the writers of
     /// the clones of this cluster that have written one.
-    client::Outcome<std::vector<std::string>> judge_other_writers(const RoundOptions& options, RoundReport& report);
-    /// Tells the original that this clone may have copied segments. A clone often stops before its first backup.
-    runtime::Task<client::Outcome<>> leave_clone_notice(RoundReport& report);
-    runtime::Task<> tell_original(RoundReport& report);
+    client::Outcome<std::vector<WriterStamp>> judge_other_writers(const RoundOptions& options, RoundReport& report);
+    /// Sets the members of `next` that separate this cluster's segments and backups from those of its clones.
+    void name_own_history(const RoundOptions& options, Backup& next) const;
     runtime::Task<client::Outcome<>> find_foreign_segments(const RoundOptions& options, Backup& next,
                                                            RoundReport& report);
 
@@ -111,6 +111,8 @@ class Writer {
     Result<> load_newest();
     /// Renames this writer's backups whose times came from a clock that has been corrected since.
     Result<> correct_names(Timestamp now, runtime::TimePoint steady_now);
+    /// Lists the backups and packs, and reads the backups that other writers have added.
+    Result<> read_additions();
     Result<> read_series(std::int64_t delay_ms, Timestamp now);
     Result<> store_backup(Backup next, const std::optional<DeletedSegmentsByTopic>& deleted, std::int64_t delay_ms,
                           Timestamp now, RoundReport& report);
@@ -127,15 +129,14 @@ class Writer {
     std::optional<Backup> last_;           ///< that was made or loaded; the next one continues its extents
     std::optional<Timestamp> last_name_;   ///< if this writer has stored it
     PackSizes stored_packs_;               ///< by the last listing
-    bool has_clone_notice_ = false;        ///< likewise
-    bool has_left_notice_ = false;         ///< this writer has stored one
     std::optional<Timestamp> busy_since_;  ///< the first of the rounds that have followed each other without a pause
     std::map<Timestamp, runtime::TimePoint> trial_names_;  ///< of the backups written before the clock was trusted
-    std::vector<WriterStamp> other_writers_;               ///< of backups that have appeared in the last listing
-    Timestamp moved_at_{0};                                ///< as in WriterStamp
-    Timestamp started_at_{0};                              ///< likewise
-    /// The `forked_at` of the history whose segments this cluster finds. That of a clone has no backups to restore.
+    std::map<Uuid, WriterStamp> other_writers_;  ///< by incarnation; they have added backups, and are not judged yet
+    Timestamp moved_at_{0};                      ///< as in WriterStamp
+    Timestamp started_at_{0};                    ///< likewise
+    /// The `forked_at` of the history that this cluster has replaced.
     Timestamp other_history_{0};
+    std::set<Uuid> clone_writers_;  ///< as in Backup
     std::set<Uuid> late_writers_;   ///< ended processes that have added a backup
     bool expects_backups_ = false;  ///< as in the options of the current round
     bool has_completed_ = false;    ///< a round has ended without a problem

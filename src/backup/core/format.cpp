@@ -288,6 +288,22 @@ void write_schema(Json& json, const Backup::SchemaRecord& record) {
     json.bytes_field("value", record.value ? std::optional(bytes_of(*record.value)) : std::nullopt).end_object();
 }
 
+void write_ids(Json& json, const std::set<Uuid>& ids) {
+    json.begin_array();
+    for (const Uuid& id : ids) json.begin_object().field("id", id.to_string()).end_object();
+    json.end_array();
+}
+
+/// Returns no ids if the member is absent.
+Result<std::set<Uuid>> ids_in(const boost::json::value& object, std::string_view name) {
+    std::set<Uuid> ids;
+    for (const boost::json::value& entry : elements_in(object, name)) {
+        MOLDAU_TRY(id, id_in(entry));
+        ids.insert(id);
+    }
+    return ids;
+}
+
 /// Writes the members that a backup may lack.
 void write_circumstances(Json& json, const Backup& backup) {
     if (const std::optional<WriterStamp>& writer = backup.writer) {
@@ -298,7 +314,11 @@ void write_circumstances(Json& json, const Backup& backup) {
         json.bytes_field("address", bytes_of(writer->address)).end_object();
     }
     if (backup.forked_at != no_timestamp) json.field("forked_at", backup.forked_at.value());
-    if (backup.clone_seen_at != no_timestamp) json.field("clone_seen_at", backup.clone_seen_at.value());
+    if (backup.own_copies) {
+        write_ids(json.key("copiers"), backup.own_copies->copiers.last_ids());
+        if (!backup.own_copies->is_complete) json.field("lacks_copiers", true);
+    }
+    if (!backup.clone_writers.empty()) write_ids(json.key("clone_writers"), backup.clone_writers);
     if (!backup.unfinished.empty()) {
         json.key("unfinished").begin_array();
         for (const auto& [name, origin] : backup.unfinished)
@@ -324,7 +344,13 @@ Result<> read_circumstances(const boost::json::value& root, Backup& backup) {
         backup.writer->renewal_ms = integer_member(*writer, "renewal_ms").value_or(0);
     }
     backup.forked_at = Timestamp(integer_member(root, "forked_at").value_or(no_timestamp.value()));
-    backup.clone_seen_at = Timestamp(integer_member(root, "clone_seen_at").value_or(no_timestamp.value()));
+    if (find_member(root, "copiers") != nullptr) {
+        MOLDAU_TRY(ids, ids_in(root, "copiers"));
+        backup.own_copies = OwnCopies{.is_complete = !is_true_in(root, "lacks_copiers")};
+        for (const Uuid& id : ids) backup.own_copies->copiers.add(id);
+    }
+    MOLDAU_TRY(clone_writers, ids_in(root, "clone_writers"));
+    backup.clone_writers = std::move(clone_writers);
     for (const boost::json::value& topic : elements_in(root, "unfinished")) {
         MOLDAU_TRY(name, bytes_in(topic, "name"));
         MOLDAU_TRY(origin, bytes_in(topic, "backup"));

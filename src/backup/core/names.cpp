@@ -18,10 +18,6 @@ std::string owner_folder(TopicId owner) {
     return fmt::format("{}{}/", own_objects_folder, owner);
 }
 
-std::string clone_notice_key(TopicId owner) {
-    return owner_folder(owner) + "clone";
-}
-
 std::string BackupName::key() const {
     return fmt::format("{}backups/{:020}.json", owner_folder(owner), time.value());
 }

@@ -50,6 +50,7 @@ class BackupChoice {
         plan_.notes.clear();
         plan_.problems.clear();
         MOLDAU_CHECK(check_time(owned));
+        MOLDAU_CHECK(read_newest(owned));
         const std::vector<BackupName> names = allowed_of(owned);
         MOLDAU_TRY(chosen, find_begun(names));
         const bool is_begun = chosen.has_value();
@@ -64,7 +65,8 @@ class BackupChoice {
         check_later_records(*chosen);
         MOLDAU_CHECK(prefer_complete(is_begun || target_.is_absent ? std::vector{chosen->name} : names, *chosen));
         check_left_out();
-        return compare_with_newest(owned, is_free && options_.topics.empty());
+        compare_with_newest(is_free && options_.topics.empty());
+        return {};
     }
 
  private:
@@ -126,28 +128,37 @@ class BackupChoice {
             .push_back("the backup had reached its limit: " + plan_.backup.describe_left_out());
     }
 
-    /// Names what only later backups have. `wants_all`: the user has asked for the cluster's last state.
-    Outcome<> compare_with_newest(const std::vector<BackupName>& owned, bool wants_all) {
-        std::optional<Candidate> later;
-        for (auto name = owned.rbegin(); !later && *name != plan_.name; ++name) {
+    Outcome<> read_newest(const std::vector<BackupName>& owned) {
+        for (auto name = owned.rbegin(); !newest_ && name != owned.rend(); ++name) {
             Result<Backup> backup = read_backup(store_, *name);
             if (!backup && !is_of_one_object(backup.error())) return failed(FailureKind::other, backup.error().message);
-            if (backup) later = {*name, std::move(*backup)};
+            if (backup) newest_ = {*name, std::move(*backup)};
         }
-        const Backup& newest = later ? later->backup : plan_.backup;
+        return {};
+    }
+
+    /// Names what only later backups have. `wants_all`: the user has asked for the cluster's last state.
+    void compare_with_newest(bool wants_all) {
+        const bool has_later = newest_ && newest_->name > plan_.name;
+        const Backup& newest = has_later ? newest_->backup : plan_.backup;
         plan_.forked_at = newest.forked_at;
         // A later history may have taken a segment back that the chosen one has disowned.
         for (const Backup* backup : {&std::as_const(plan_.backup), &newest})
             for (const auto& [name, topic] : backup->topics)
                 plan_.foreign_segments.insert(topic.foreign_segments.begin(), topic.foreign_segments.end());
-        if (later) {
+        if (plan_.backup.own_copies) {
+            plan_.known_copies.emplace().add(*plan_.backup.own_copies, plan_.name.time);
+            // The chosen backup's last records may be in later copies.
+            if (has_later && newest.own_copies && is_same_history(plan_.backup, newest))
+                plan_.known_copies->add(*newest.own_copies, newest_->name.time);
+        }
+        if (has_later) {
             const auto earlier_ends = std::exchange(newest_ends_, {});
-            note_ends(later->name, newest);
+            note_ends(newest_->name, newest);
             newest_ends_.insert(earlier_ends.begin(), earlier_ends.end());
-            list_later_topics(*later, wants_all);
+            list_later_topics(*newest_, wants_all);
         }
         list_later_records();
-        return {};
     }
 
     void list_later_topics(const Candidate& later, bool wants_all) {
@@ -169,9 +180,20 @@ class BackupChoice {
         }
     }
 
+    bool is_of_clone(const Backup& backup) const {
+        return newest_ && backup.writer && newest_->backup.clone_writers.contains(backup.writer->incarnation);
+    }
+
+    /// A cluster that has moved to other addresses may be a clone that nobody has noticed yet.
+    bool is_same_history(const Backup& earlier, const Backup& later) const {
+        return earlier.writer && later.writer && earlier.writer->moved_at == later.writer->moved_at &&
+               !is_of_clone(earlier);
+    }
+
     /// Returns `nullopt` for a backup that cannot be used.
     Outcome<std::optional<Candidate>> read(const BackupName& name) {
         Result<Backup> backup = read_backup(store_, name);
+        if (backup && is_of_clone(*backup) && options_.backup != name.text()) return std::nullopt;
         if (backup) {
             note_ends(name, *backup);
             return Candidate{name, std::move(*backup)};
@@ -385,6 +407,7 @@ class BackupChoice {
     const RestoreOptions& options_;
     const Target& target_;
     RestorePlan& plan_;
+    std::optional<Candidate> newest_;  ///< of the chosen owner's readable backups
     std::map<std::pair<std::string, TopicId>, std::size_t> segment_counts_;
     // Of the selected topics in the backups that were read, which come newest first.
     std::set<std::string> seen_topics_;

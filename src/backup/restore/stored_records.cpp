@@ -26,6 +26,7 @@ struct PartitionSearch {
     Restoration chosen{};
     std::vector<OffsetRange> later{};
     LeftOut left_out{};
+    UnknownCopies unknown{};
     std::vector<std::string> unusable{};
 };
 
@@ -156,6 +157,9 @@ class RecordSearch {
         std::vector<PartitionSearch*> all;
         for (auto& [name, search] : searches_) {
             drop_other_history(search);
+            if (plan_.known_copies)
+                search.unknown = drop_unknown_copies(search.segments, *plan_.known_copies, search.promised,
+                                                     options_.accepts_unconfirmed);
             if (options_.at) set_end(search);
             all.push_back(&search);
         }
@@ -170,6 +174,7 @@ class RecordSearch {
         for (PartitionSearch* search : all) {
             add_missing_objects(*search);
             add_losses(*search);
+            add_unconfirmed(*search);
             add_omissions(*search);
             if (search->chosen.offsets.end > Offset(0))
                 plan_.topics.at(search->topic).partitions[search->index] = std::move(search->chosen);
@@ -343,6 +348,22 @@ class RecordSearch {
                          "--accept-loss leaves the segment out");
     }
 
+    // The backup has not promised these records, so they are none of its accepted losses.
+    void add_unconfirmed(const PartitionSearch& search) {
+        const OffsetRange& chosen = search.chosen.offsets;
+        for (const OffsetRange& range : search.unknown.unconfirmed) {
+            const Offset end = std::min(range.end, search.end.value_or(range.end));
+            if (options_.accepts_loss || range.start >= end || (chosen.start <= range.start && end <= chosen.end))
+                continue;
+            add_loss(plan_, false,
+                     fmt::format("the offsets {} to {} of {}-{} were copied by a broker that no backup lists. It has "
+                                 "restarted after the last backup, or belongs to a clone of the cluster",
+                                 range.start, end - 1, plan_.topics.at(search.topic).source, search.index),
+                     "add --accept-unconfirmed to restore them if no clone has used the store, or --accept-loss to "
+                     "restore without them");
+        }
+    }
+
     void add_omissions(const PartitionSearch& search) {
         const RestoredTopic& topic = plan_.topics.at(search.topic);
         const auto add = [&](const std::vector<OffsetRange>& ranges, std::string_view reason) {
@@ -357,6 +378,11 @@ class RecordSearch {
         add(search.left_out.beyond_gaps, "a gap separates them from the restored offsets");
         add(search.left_out.other_history,
             "other records at these offsets, as after an unclean election; --at may restore them");
+        add(search.unknown.needless, "copied by a broker that no backup lists; the restore does not need these copies");
+        for (const auto* ranges : {&search.unknown.foreign, &search.unknown.unconfirmed})
+            add(*ranges,
+                "copied by a broker that no backup lists; if no clone of the cluster has used the store, "
+                "--accept-unconfirmed restores them");
         add(search.left_out.deleted, "deleted before this backup; use --at to choose an earlier backup");
     }
 

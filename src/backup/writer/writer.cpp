@@ -87,7 +87,6 @@ Task<RoundReport> Writer::run_round(RoundOptions options) {
         report.problem = done.error().message;
         report.has_more = false;
     }
-    if (report.is_clone) co_await tell_original(report);
     if (!report.has_more) busy_since_.reset();
     has_completed_ = has_completed_ || report.problem.empty();
     if (const auto complete = series_.newest_complete(); complete && !has_completed_)
@@ -106,16 +105,12 @@ Task<std::optional<std::string>> Writer::watch_for_original(RoundOptions options
     RoundReport report;
     const Outcome<> done = co_await try_watch(options, report);
     if (!report.is_clone) co_return std::nullopt;
-    co_await tell_original(report);
     co_return done.error().message;
 }
 
 Task<Outcome<>> Writer::try_watch(const RoundOptions& options, RoundReport& report) {
     if (!last_) MOLDAU_CO_CHECK(co_await begin(options, report));
-    // No backup shows this cluster to an original, and it may end before it has seen the original's next one.
-    if (last_->writer && !has_left_notice_) MOLDAU_CO_CHECK(co_await leave_clone_notice(report));
-    const Timestamp now = options.read_clock().earliest;
-    MOLDAU_CO_CHECK(co_await with_store(report, [&] { return read_series(options.delete_delay_ms, now); }));
+    MOLDAU_CO_CHECK(co_await with_store(report, [this] { return read_additions(); }));
     MOLDAU_CO_CHECK(judge_other_writers(options, report));
     co_return Outcome<>();
 }
@@ -135,10 +130,7 @@ Task<Outcome<>> Writer::try_round(const RoundOptions& options, RoundReport& repo
     }
     busy_since_ = std::min(busy_since_.value_or(round_start), round_start);
     MOLDAU_CO_TRY(next, co_await collect(options, report));
-    if (lists_segments_ || next.clone_seen_at != no_timestamp)
-        MOLDAU_CO_CHECK(co_await find_foreign_segments(options, next, report));
-    // A clone copies segments until its next round sees this cluster's backup. A renewal leaves it many rounds.
-    if (began.is_trusted && round_start - next.clone_seen_at > options.renewal_ms) next.clone_seen_at = no_timestamp;
+    if (lists_segments_) MOLDAU_CO_CHECK(co_await find_foreign_segments(options, next, report));
     if (!options.is_still_writer()) co_return Outcome<>();
     const std::optional<DeletedSegmentsByTopic> deleted = options.deleted_segments();
     const GuardedClock::Reading time = options.read_clock();
@@ -151,15 +143,14 @@ Task<Outcome<>> Writer::try_round(const RoundOptions& options, RoundReport& repo
     next.writer->renewal_ms = options.renewal_ms;
     MOLDAU_CO_CHECK(co_await with_store(report, [&] { return read_series(delay_ms, now); }));
     MOLDAU_CO_TRY(clones, judge_other_writers(options, report));
-    for (const std::string& address : clones)
+    for (const WriterStamp& clone : clones) {
         log::warn(
             "a clone of this cluster at {} has written a backup; the clone stops writing once it sees this cluster's "
             "next backup",
-            address);
-    if (has_clone_notice_ || !clones.empty()) {
-        other_history_ = Timestamp(0);
-        next.clone_seen_at = options.read_clock().earliest;
+            clone.address);
+        clone_writers_.insert(clone.incarnation);
     }
+    name_own_history(options, next);
     const Outcome<> stored =
         co_await with_store(report, [&] { return store_backup(std::move(next), deleted, delay_ms, now, report); });
     if (last_name_ && !time.is_trusted) trial_names_.try_emplace(*last_name_, steady_now);
@@ -182,6 +173,7 @@ Task<Outcome<bool>> Writer::begin(const RoundOptions& options, RoundReport& repo
         if (kinship) co_return found_original(*writer, report);
         co_return client::failed(client::FailureKind::other, "this broker does not reach the controller");
     }
+    clone_writers_ = last_->clone_writers;
     started_at_ = options.read_clock().earliest;
     const bool has_moved = kinship != Kinship::own && kinship != Kinship::ended;
     moved_at_ = has_moved ? started_at_ : writer ? writer->moved_at : Timestamp(0);
@@ -197,32 +189,29 @@ void Writer::begin_new_history() {
     lists_segments_ = true;
 }
 
-Outcome<std::vector<std::string>> Writer::judge_other_writers(const RoundOptions& options, RoundReport& report) {
-    std::vector<std::string> clones;
-    for (const WriterStamp& writer : std::exchange(other_writers_, {})) {
+Outcome<std::vector<WriterStamp>> Writer::judge_other_writers(const RoundOptions& options, RoundReport& report) {
+    std::vector<WriterStamp> clones;
+    for (const auto& [incarnation, writer] : std::exchange(other_writers_, {})) {
         const std::optional<Kinship> kinship = options.kinship_of(writer);
+        if (!kinship) other_writers_.emplace(incarnation, writer);
         if (!kinship || kinship == Kinship::own) continue;
         // An ended process may have had one backup under way.
         const bool has_ended = kinship == Kinship::ended || kinship == Kinship::readdressed;
-        if (has_ended && late_writers_.insert(writer.incarnation).second) continue;
+        if (has_ended && late_writers_.insert(incarnation).second) continue;
         if (std::pair(moved_at_, started_at_) > std::pair(writer.moved_at, writer.started_at))
             return found_original(writer, report);
-        clones.push_back(writer.address);
+        clones.push_back(writer);
     }
     return clones;
 }
 
-Task<Outcome<>> Writer::leave_clone_notice(RoundReport& report) {
-    const std::string key = store_.prefix + clone_notice_key(owner_);
-    const Outcome<> left = co_await with_store(
-        report, [&] { return store_.objects->put_short_lived(key, objects::Content::of(bytes_of("clone\n"))); });
-    has_left_notice_ = left.has_value();
-    co_return left;
-}
-
-Task<> Writer::tell_original(RoundReport& report) {
-    const Outcome<> left = co_await leave_clone_notice(report);
-    if (!left) log::warn("this clone cannot tell the original cluster about itself: {}", left.error().message);
+// The copiers are inherited only while the catalogue cannot list them, because the last backup may be a clone's.
+void Writer::name_own_history(const RoundOptions& options, Backup& next) const {
+    next.own_copies = options.list_own_copies();
+    if (!next.own_copies->is_complete && last_->own_copies) next.own_copies->copiers.add(last_->own_copies->copiers);
+    next.clone_writers = clone_writers_;
+    // A clone may have been declared the original.
+    next.clone_writers.erase(next.writer->incarnation);
 }
 
 // A copy is recorded before its upload, so the listing comes first.
@@ -251,7 +240,7 @@ Task<Outcome<>> Writer::find_foreign_segments(const RoundOptions& options, Backu
 // The order makes the backup consistent. A record is deleted after its group has committed, and is committed before.
 // So the starts of the logs are read before the offsets of the groups, and their ends afterwards.
 Task<Outcome<Backup>> Writer::collect(const RoundOptions& options, RoundReport& report) {
-    Backup next{.cluster_id = cluster_id_, .forked_at = last_->forked_at, .clone_seen_at = last_->clone_seen_at};
+    Backup next{.cluster_id = cluster_id_, .forked_at = last_->forked_at};
     MOLDAU_CO_TRY(cluster, co_await reader_->read_topics(options, next));
     RecordRound records(session_, owner_, cluster, options, *last_, next);
     const bool has_surveyed_all = co_await records.survey(!has_compared_);
@@ -322,19 +311,24 @@ Result<> Writer::correct_names(Timestamp now, runtime::TimePoint steady_now) {
     return {};
 }
 
-Result<> Writer::read_series(std::int64_t delay_ms, Timestamp now) {
+Result<> Writer::read_additions() {
     MOLDAU_TRY(listed, list_objects());
     stored_packs_ = listed.packs;
-    has_clone_notice_ = listed.has_clone_notice;
-    // Another writer has added it, which may be a clone.
-    if (!listed.backups.empty() && !series_.contains(*listed.backups.rbegin())) {
-        const Timestamp time = *listed.backups.rbegin();
-        const Result<Backup> newest = read_backup(store_, {owner_, time});
-        if (!newest && !is_of_one_object(newest.error())) return std::unexpected(newest.error());
-        if (newest && newest->writer) other_writers_.push_back(*newest->writer);
-        series_.add(time, newest ? &*newest : nullptr);
+    // An older unknown backup may be one that this writer has failed to remove.
+    const Timestamp known_until = series_.newest().value_or(no_timestamp);
+    for (const Timestamp time : listed.backups) {
+        if (series_.contains(time) || (time < known_until && time != *listed.backups.rbegin())) continue;
+        const Result<Backup> added = read_backup(store_, {owner_, time});
+        if (!added && !is_of_one_object(added.error())) return std::unexpected(added.error());
+        if (added && added->writer) other_writers_.insert_or_assign(added->writer->incarnation, *added->writer);
+        series_.add(time, added ? &*added : nullptr);
     }
     series_.take_listing(listed.backups);
+    return {};
+}
+
+Result<> Writer::read_series(std::int64_t delay_ms, Timestamp now) {
+    MOLDAU_CHECK(read_additions());
     while (const auto time = series_.next_to_read(now, delay_ms)) {
         const Result<Backup> earlier = read_backup(store_, {owner_, *time});
         if (!earlier && !is_of_one_object(earlier.error())) return std::unexpected(earlier.error());
@@ -368,8 +362,6 @@ Result<> Writer::store_backup(Backup next, const std::optional<DeletedSegmentsBy
     MOLDAU_CHECK(put_and_read_back(text, name, report));
     series_.add(name.time, &*last_);
     last_name_ = name.time;
-    // The backup now says that there was a clone.
-    if (has_clone_notice_) MOLDAU_CHECK(store_.objects->remove(store_.prefix + clone_notice_key(owner_)));
     return {};
 }
 

@@ -74,6 +74,9 @@ void add_restore_options(CLI::App& command, RemoteCommand& asked) {
         "If segments are missing, restore the records after the last gap instead of those before the first gap");
     command.add_flag("--accept-loss", asked.accepts_loss,
                      "Restore even if the backup is incomplete or damaged; the plan lists what is lost");
+    command.add_flag("--accept-unconfirmed", asked.accepts_unconfirmed,
+                     "Also restore segments from brokers that restarted after the last backup. Use it only if no clone "
+                     "of the cluster has used the store");
     command.add_flag("--execute", asked.executes, "Restore; without it, only show what would be restored");
     add_wait(command, asked.wait, "How long the replicas may take for each step (default 10m)");
 }

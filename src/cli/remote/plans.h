@@ -29,6 +29,7 @@ struct RemoteCommand {
     std::vector<std::pair<std::string, std::string>> settings{};
     bool begins_after_gaps = false;
     bool accepts_loss = false;
+    bool accepts_unconfirmed = false;
     bool executes = false;
     std::optional<runtime::Duration> wait{};
     std::shared_ptr<const RemoteStore> store{};  ///< opened before the command runs

@@ -202,6 +202,14 @@ backup::WriterStamp Backups::own_stamp() const {
     return {broker->id, broker->incarnation_id, image.provenance.last_offset, address_of(*broker)};
 }
 
+// A running broker goes on copying after this backup. An ended one may live on in another copy of the cluster.
+backup::OwnCopies Backups::list_own_copies() const {
+    backup::OwnCopies own{feed_.copiers(), feed_.is_loaded() && !node_.lacks_lease(shard_)};
+    for (const auto& [id, broker] : node_.view(shard_).image->brokers)
+        if (!broker.fenced) own.copiers.add_process(broker.incarnation_id);
+    return own;
+}
+
 void Backups::open_writer(TopicId owner) {
     const RemoteOptions& options = bucket_.options();
     writer_.emplace(client_.session, backup::Store{&options.store, options.key_prefix}, options.requests, owner,
@@ -242,6 +250,7 @@ backup::RoundOptions Backups::round_options(TopicId owner, bool replaces_others)
             .own_stamp = [this] { return own_stamp(); },
             .kinship_of = [this](const backup::WriterStamp& writer) { return kinship_of(writer); },
             .may_be_own = [this](const tiering::SegmentName& segment) { return feed_.may_know(segment); },
+            .list_own_copies = [this] { return list_own_copies(); },
             .replaces_others = replaces_others,
             .expects_backups = metadata::has_written_backups(*node_.view(shard_).image, owner),
             .renewal_ms = std::max(interval_ * intervals_per_renewal, shortest_renewal) / std::chrono::milliseconds(1)};

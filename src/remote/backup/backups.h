@@ -52,6 +52,7 @@ class Backups {
     backup::RoundOptions round_options(TopicId owner, bool replaces_others);
     std::optional<backup::Kinship> kinship_of(const backup::WriterStamp& writer) const;
     backup::WriterStamp own_stamp() const;
+    backup::OwnCopies list_own_copies() const;
     backup::TopicRule rule_of(const std::string& topic) const;
     std::optional<backup::DeletedSegmentsByTopic> deleted_segments() const;
     void take_report(backup::RoundReport report);

@@ -211,6 +211,12 @@ bool Feed::may_know(const tiering::SegmentName& segment) const {
     return !is_loaded(key) || parts_[part_of(key)].catalogue.segments().contains(segment.id);
 }
 
+tiering::Copiers Feed::copiers() const {
+    tiering::Copiers copiers;
+    for (const tiering::Catalogue* catalogue : loaded_catalogues(false)) copiers.add(catalogue->copiers());
+    return copiers;
+}
+
 backup::GuardedClock::Reading Feed::read_clock() {
     const auto delay = node_.config(*node_.view(shard_).image).broker_value("moldau.remote.delete.delay.ms");
     return clock_.read(shard_.clock().wall_time(), shard_.now(), metadata::parse_integer(delay.value_or("")));

@@ -63,6 +63,8 @@ class Feed {
 
     /// Returns false for a segment that the loaded catalogue lacks in every state.
     bool may_know(const tiering::SegmentName& segment) const;
+    /// Returns the copiers of the loaded segments, in every state.
+    tiering::Copiers copiers() const;
     /// Returns the time for deletions: they are dated by the latest, and fall due by the earliest.
     backup::GuardedClock::Reading read_clock();
 

@@ -59,11 +59,12 @@ class Survivor {
 
     Duration short_time() { return random_.duration(1ms, random_.coin() ? 200ms : 1500ms); }
 
-    Task<Tenant*> open_site(const Volumes* volumes = nullptr) {
+    Task<Tenant*> open_site(const Volumes* volumes = nullptr, bool writes_backups = true) {
         Site* site = nullptr;
         grounds_.simulation.schedule_after({}, EventKind::world, {}, [&] {
             site = &grounds_.add_site();
             if (volumes != nullptr) site->replace_volumes(*volumes);
+            if (!writes_backups) site->deployment.set("moldau.remote.backup.interval.ms", 0);
             site->start();
         });
         while (site == nullptr) co_await runtime::sleep_until(world_.shard(0), world_.shard(0).now() + 1ms);
@@ -205,21 +206,34 @@ class Survivor {
         return image && image->find_config({metadata::ResourceType::broker, ""}, metadata::clone_key) != nullptr;
     }
 
-    /// A restore tells the clone's segments from the original's only if the original's backup names them.
-    Task<> expect_foreign_segments(Tenant& clone) {
-        std::vector<tiering::SegmentName> copied;
-        for (const auto& [segment, process] : grounds_.store.copiers())
-            for (const SimNode* node : clone.site().deployment.nodes())
-                if (node->incarnation() == process) copied.push_back(segment);
+    std::size_t count_copies_of(Tenant& clone) const {
+        std::size_t count = 0;
+        for (const SimNode* node : clone.site().deployment.nodes())
+            for (const Incarnation& process : grounds_.store.copiers() | std::views::values)
+                if (process == node->incarnation()) ++count;
+        return count;
+    }
+
+    /// The clone runs while the original is down, and leaves nothing in the store but its segments.
+    Task<> run_unseen_clone() {
+        begin_step("run an unseen clone");
         co_await main_->await_backup();
-        const backup::Backup& newest = main_->newest_backup()->content;
-        for (const tiering::SegmentName& segment : copied)
-            grounds_.expect(newest.topics.at(segment.topic).foreign_segments.contains(segment.id),
-                            fmt::format("the backup does not name the clone's segment {}", segment.stem()));
-        grounds_.simulation.count("store: copies of a clone", copied.size());
+        co_await halt(*main_);
+        Volumes volumes;
+        co_await main_->act([&] { volumes = main_->site().copy_volumes(); });
+        Tenant& clone = *co_await open_site(&volumes, false);
+        clone.holdings = main_->holdings;
+        for (int round = 0; round < 8 && count_copies_of(clone) == 0; ++round) co_await work(clone);
+        grounds_.simulation.count("store: copies of an unseen clone", count_copies_of(clone));
+        co_await halt(clone);
+        co_await main_->act([&] { main_->site().start(); });
+        co_await main_->settle();
+        co_await work(*main_);
+        co_await undo_deletion();
     }
 
     Task<> start_clone() {
+        if (clone_random_.chance(300)) co_return co_await run_unseen_clone();
         begin_step("start a clone");
         co_await main_->await_backup();
         const Holdings copied = main_->holdings;
@@ -233,8 +247,9 @@ class Survivor {
             grounds_.expect(!is_marked_as_clone(*main_), "the original takes itself for a clone");
         }
         co_await work(clone);
-        co_await expect_foreign_segments(clone);
-        if (random_.coin()) co_await undo_deletion();
+        const std::size_t copies = count_copies_of(clone);
+        grounds_.simulation.count("store: copies of a clone", copies);
+        if (random_.coin() || copies > 0) co_await undo_deletion();
         co_await halt(clone);
     }
 
@@ -304,6 +319,7 @@ class Survivor {
     Grounds& grounds_;
     const runtime::World world_;
     SimRandom random_ = grounds_.simulation.split("operator");
+    SimRandom clone_random_ = grounds_.simulation.split("clones");
     std::vector<std::unique_ptr<Tenant>> tenants_;
     Tenant* main_ = nullptr;    ///< of the cluster in use
     std::int32_t last_id_ = 0;  ///< of topics and their schemas

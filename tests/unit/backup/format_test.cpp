@@ -59,8 +59,17 @@ TEST(Backup, OptionalMembersAreWrittenAndReadAgain) {
     backup.left_out_count = 7;
     backup.writer = {NodeId(1), Uuid::from_halves(3, 4), Offset(9), "host:9092", Timestamp(5), Timestamp(6)};
     backup.forked_at = Timestamp(900);
-    backup.clone_seen_at = Timestamp(950);
+    backup.own_copies = OwnCopies{.is_complete = false};
+    backup.own_copies->copiers.add_process(Uuid::from_halves(7, 8));
+    backup.clone_writers = {Uuid::from_halves(9, 10)};
     EXPECT_TRUE(parse_backup(write_backup(backup)).value() == backup);
+}
+
+TEST(Backup, AbsentCopiersDifferFromAnEmptyList) {
+    Backup backup = parse_backup(backup_of_version_2).value();
+    EXPECT_FALSE(backup.own_copies);
+    backup.own_copies = OwnCopies();
+    EXPECT_TRUE(parse_backup(write_backup(backup)).value().own_copies == OwnCopies());
 }
 
 TEST(Backup, CutOrLaterOneIsRejected) {
