@@ -75,11 +75,21 @@ class OriginTest(WholeBackups):
             self.old.run(*self.restore, "--topics", "t", "--execute")
         self.assertEqual(self.old.read("t"), RECORDS + MORE + OTHER)
 
-    def copy_disk(self):
-        self.old_node.stop()
+    def copy_data(self):
         shutil.copytree(self.old_node.data, self.directory / "copy" / "data")
-        self.old_node.start()
         return self.directory / "copy"
+
+    def stop_and_copy(self):
+        self.old_node.stop()
+        return self.copy_data()
+
+    def copy_disk(self):
+        copy = self.stop_and_copy()
+        self.old_node.start()
+        return copy
+
+    def node_from(self, copy):
+        return MoldauBroker(copy, overrides=SETTINGS | self.settings | self.store)
 
     def test_backup_after_old_disks_were_put_back_has_only_their_history(self):
         tiers.create(self.old, "tiered", segment_ms=200)
@@ -132,7 +142,7 @@ class OriginTest(WholeBackups):
         self.back_up("t")
         copy = self.copy_disk()
         self.back_up("t", MORE)
-        clone = self.enterContext(MoldauBroker(copy, overrides=SETTINGS | self.settings | self.store))
+        clone = self.enterContext(self.node_from(copy))
         Site(clone.address).write("t", OTHER)
         processes.wait_until(lambda: any("is a clone" in line for line in clone.server.lines()), "the warning", 20)
         self.back_up("t", ["last"])
@@ -170,9 +180,7 @@ class OriginTest(WholeBackups):
 
     def copy_segments_unseen(self):
         """Stops the original. A node from a copy of its disk then adds remote segments, but no backup."""
-        self.old_node.stop()
-        shutil.copytree(self.old_node.data, self.directory / "copy" / "data")
-        with self.clone_without_backups(self.directory / "copy") as clone:
+        with self.clone_without_backups(self.stop_and_copy()) as clone:
             Site(clone.address).write("t", OTHER, *tiers.SMALL_BATCHES)
             self.await_copies(clone, "t", len(RECORDS + OTHER))
 
@@ -185,7 +193,7 @@ class OriginTest(WholeBackups):
         _, site, _ = self.start()
         plan = site.json(*self.restore, "--execute")
         self.assertTrue(site.read("t") == RECORDS + MORE)
-        starts = [each["start"] for each in plan["omissions"] if "no backup lists" in each["reason"]]
+        starts = [each["start"] for each in plan["omissions"] if "backups do not know" in each["reason"]]
         self.assertEqual(min(starts), len(RECORDS))
 
     def test_restore_asks_about_segments_of_a_broker_that_started_after_the_last_backup(self):
@@ -203,7 +211,7 @@ class OriginTest(WholeBackups):
     def test_copy_of_running_disks_leaves_out_the_later_segments_of_its_source(self):
         self.fill_tiered()
         self.old_node.server.pause()
-        shutil.copytree(self.old_node.data, self.directory / "copy" / "data")
+        copy = self.copy_data()
         earlier = {path: path.read_bytes() for path in self.root.glob("moldau/*/*/*")}
         self.old_node.server.resume()
         self.old.write("t", OTHER, *tiers.SMALL_BATCHES)
@@ -214,8 +222,8 @@ class OriginTest(WholeBackups):
             path.unlink()
         for path, content in earlier.items():
             path.write_bytes(content)
-        with MoldauBroker(self.directory / "copy", overrides=SETTINGS | self.settings | self.store) as copy:
-            Site(copy.address).write("t", MORE, *tiers.SMALL_BATCHES)
+        with self.node_from(copy) as successor:
+            Site(successor.address).write("t", MORE, *tiers.SMALL_BATCHES)
             backups.wait_for_end(self.root, "t", len(RECORDS + MORE))
         _, site, _ = self.start()
         site.run(*self.restore, "--execute")
@@ -225,8 +233,7 @@ class OriginTest(WholeBackups):
         self.back_up("t")
         # The copy is newer than all backups, so the clone takes itself for the same cluster at a new address.
         self.old_node.server.pause()
-        shutil.copytree(self.old_node.data, self.directory / "copy" / "data")
-        with MoldauBroker(self.directory / "copy", overrides=SETTINGS | self.settings | self.store) as clone:
+        with self.node_from(self.copy_data()) as clone:
             Site(clone.address).write("t", OTHER)
             backups.wait_for_end(self.root, "t", len(RECORDS + OTHER))
         during_clone = backups.now()
@@ -234,6 +241,32 @@ class OriginTest(WholeBackups):
         backups.wait_for(self.root, lambda each: each.get("clone_writers"), "a backup that names the clone")
         self.old.run(*self.restore, "--topics", "t", "--as", "then", "--at", during_clone, "--execute")
         self.assertTrue(self.old.read("then") == RECORDS)
+
+    def test_undo_asks_before_it_takes_the_backup_of_another_cluster(self):
+        self.back_up("t")
+        copy = self.stop_and_copy()
+        before_clone = backups.now()
+        with self.node_from(copy) as clone:
+            Site(clone.address).run("topic", "create", "wide", "--partitions", 200)  # Its metadata stays ahead.
+            Site(clone.address).write("t", OTHER)
+            backups.wait_for_end(self.root, "t", len(RECORDS + OTHER))
+        self.old_node.start()
+        self.old.run("topic", "delete", "t")
+        undo = (*self.restore, "--topics", "t", "--execute")
+        self.assertIn(f"written by the broker at {clone.address}", self.old.rejects(*undo))
+        self.old.run(*undo, "--at", before_clone)
+        self.assertTrue(self.old.read("t") == RECORDS)
+
+    def test_topic_without_a_backup_is_not_rebuilt_from_unknown_segments(self):
+        self.back_up("t")
+        with self.clone_without_backups(self.stop_and_copy()) as clone:
+            tiers.create(Site(clone.address), "later", segment_ms=200)
+            Site(clone.address).write("later", OTHER, *tiers.SMALL_BATCHES)
+            self.await_copies(clone, "later", len(OTHER))
+        _, site, _ = self.start()
+        self.assertIn("--accept-unconfirmed", site.rejects(*self.restore, "--topics", "later", "--execute"))
+        site.run(*self.restore, "--topics", "later", "--accept-unconfirmed", "--execute")
+        self.assertTrue(site.read("later") == OTHER)
 
 
 class PlanTest(WholeBackups):

@@ -32,7 +32,7 @@ struct RestoreOptions {
     std::map<std::string, std::string> settings{};  ///< replace those of the restored topics
     GapRule gap_rule = GapRule::stop_before_first;
     bool accepts_loss = false;
-    bool accepts_unconfirmed = false;                   ///< takes the UnknownCopies, because no clone has run
+    bool accepts_unconfirmed = false;                   ///< takes UnknownCopies::unconfirmed, because no clone has run
     runtime::Duration wait = std::chrono::minutes(10);  ///< for the replicas, in each step
     bool checks_extents = false;                        ///< the plan reads them, and takes only their intact batches
 

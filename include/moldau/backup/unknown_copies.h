@@ -18,19 +18,17 @@ struct KnownCopies {
     void add(const OwnCopies& listed, Timestamp time);
 };
 
-/// The offsets of the copies that the backups do not list. Each list is sorted and joined.
+/// The offsets of the copies that the backups do not list. Both lists are sorted and joined.
 struct UnknownCopies {
-    /// Known copies have these offsets too, or they were deleted before the backup.
-    std::vector<tiering::OffsetRange> needless{};
-    /// A clone has made them, unless a clock was wrong.
+    /// Of a clone, or without any offset that the known copies lack.
     std::vector<tiering::OffsetRange> foreign{};
     /// A clone has made them, or an own broker that has started after the backups, or the catalogue has lost them.
     std::vector<tiering::OffsetRange> unconfirmed{};
 };
 
-/// Removes the unknown copies from the segments of one partition. With `keeps_additions` it removes only those that add
-/// no offsets.
+/// Removes the unknown copies from the segments of one partition. With `keeps_unconfirmed` it removes only the foreign
+/// ones.
 UnknownCopies drop_unknown_copies(std::vector<tiering::Manifest>& segments, const KnownCopies& known,
-                                  const PartitionBackup& promised, bool keeps_additions);
+                                  const PartitionBackup& promised, bool keeps_unconfirmed);
 
 }  // namespace moldau::backup

@@ -24,7 +24,7 @@ void KnownCopies::add(const OwnCopies& listed, Timestamp time) {
 }
 
 UnknownCopies drop_unknown_copies(std::vector<Manifest>& segments, const KnownCopies& known,
-                                  const PartitionBackup& promised, bool keeps_additions) {
+                                  const PartitionBackup& promised, bool keeps_unconfirmed) {
     const auto is_own = [&known](const Manifest& each) {
         return !tiering::has_copier(each.segment.id) || known.copiers.contains(each.segment.id);
     };
@@ -36,17 +36,14 @@ UnknownCopies drop_unknown_copies(std::vector<Manifest>& segments, const KnownCo
     std::erase_if(segments, [&](const Manifest& each) {
         if (is_own(each)) return false;
         const Offset first_added = first_outside(own, std::max(each.segment.start, promised.start));
-        if (keeps_additions && first_added < each.end) return false;
-        if (each.segment.start < first_added)
-            dropped.needless.push_back({each.segment.start, std::min(first_added, each.end)});
-        if (first_added >= each.end) return true;
-        const bool may_be_own = each.copied_at >= known.complete_until || first_added < promised.copied_end;
-        (may_be_own ? dropped.unconfirmed : dropped.foreign).push_back({first_added, each.end});
+        const bool may_be_own =
+            first_added < each.end && (each.copied_at >= known.complete_until || first_added < promised.copied_end);
+        if (may_be_own && keeps_unconfirmed) return false;
+        if (may_be_own) dropped.unconfirmed.push_back({first_added, each.end});
+        if (!may_be_own) dropped.foreign.push_back({each.segment.start, each.end});
         return true;
     });
-    for (auto* ranges : {&dropped.needless, &dropped.foreign, &dropped.unconfirmed})
-        *ranges = tiering::join_ranges(std::move(*ranges));
-    return dropped;
+    return {tiering::join_ranges(std::move(dropped.foreign)), tiering::join_ranges(std::move(dropped.unconfirmed))};
 }
 
 }  // namespace moldau::backup

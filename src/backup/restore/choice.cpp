@@ -6,7 +6,10 @@
 
 #include <moldau/base/utc.h>
 #include <moldau/client/schemas_topic.h>
+#include <moldau/config/config_def.h>
 #include <moldau/declared/state_writer.h>
+#include <moldau/metadata/tiered_topics.h>
+#include <moldau/runtime/endpoint_text.h>
 
 #include "restore/steps.h"
 
@@ -65,6 +68,7 @@ class BackupChoice {
         check_later_records(*chosen);
         MOLDAU_CHECK(prefer_complete(is_begun || target_.is_absent ? std::vector{chosen->name} : names, *chosen));
         check_left_out();
+        check_writer();
         compare_with_newest(is_free && options_.topics.empty());
         return {};
     }
@@ -128,6 +132,25 @@ class BackupChoice {
             .push_back("the backup had reached its limit: " + plan_.backup.describe_left_out());
     }
 
+    /// A clone writes under the same owner. The original names it only in its next backup, or yields to it.
+    void check_writer() {
+        const std::optional<WriterStamp>& writer = plan_.backup.writer;
+        if (!writer || !plan_.is_own_backup || options_.backup == plan_.name.text()) return;
+        const auto has_address = [&writer](const auto& each) {
+            return to_text(each.second.endpoint) == writer->address;
+        };
+        if (std::ranges::any_of(target_.cluster.brokers, has_address)) return;
+        const auto mark = target_.defaults.find(std::string(metadata::clone_key));
+        const bool has_yielded = mark != target_.defaults.end() && metadata::parse_boolean(mark->second);
+        const bool has_just_moved = target_.now - writer->moved_at < writer->renewal_ms;
+        if (has_yielded || has_just_moved)
+            add_loss(plan_, options_.accepts_loss,
+                     fmt::format("this backup was written by the broker at {}, which may belong to another cluster "
+                                 "that ran from a copy of the same disks. It may then have that cluster's records",
+                                 writer->address),
+                     "choose an earlier backup with --at, or add --accept-loss to use this one");
+    }
+
     Outcome<> read_newest(const std::vector<BackupName>& owned) {
         for (auto name = owned.rbegin(); !newest_ && name != owned.rend(); ++name) {
             Result<Backup> backup = read_backup(store_, *name);
@@ -149,9 +172,12 @@ class BackupChoice {
         if (plan_.backup.own_copies) {
             plan_.known_copies.emplace().add(*plan_.backup.own_copies, plan_.name.time);
             // The chosen backup's last records may be in later copies.
-            if (has_later && newest.own_copies && is_same_history(plan_.backup, newest))
+            if (has_later && newest.own_copies && continues_chosen(newest))
                 plan_.known_copies->add(*newest.own_copies, newest_->name.time);
         }
+        if (plan_.name.time < plan_.forked_at)
+            plan_.notes.emplace_back(
+                "this backup is of an earlier history of the cluster, which a copy of its disks has replaced since");
         if (has_later) {
             const auto earlier_ends = std::exchange(newest_ends_, {});
             note_ends(newest_->name, newest);
@@ -184,10 +210,12 @@ class BackupChoice {
         return newest_ && backup.writer && newest_->backup.clone_writers.contains(backup.writer->incarnation);
     }
 
-    /// A cluster that has moved to other addresses may be a clone that nobody has noticed yet.
-    bool is_same_history(const Backup& earlier, const Backup& later) const {
-        return earlier.writer && later.writer && earlier.writer->moved_at == later.writer->moved_at &&
-               !is_of_clone(earlier);
+    /// A cluster at other addresses may be a clone that nobody has noticed yet. It still has all records of the earlier
+    /// backups, and --at takes no others.
+    bool continues_chosen(const Backup& later) const {
+        const std::optional<WriterStamp>& writer = plan_.backup.writer;
+        if (!writer || !later.writer || plan_.name.time < later.forked_at || is_of_clone(plan_.backup)) return false;
+        return options_.at || writer->moved_at == later.writer->moved_at;
     }
 
     /// Returns `nullopt` for a backup that cannot be used.
@@ -396,6 +424,8 @@ class BackupChoice {
         }
         backup.declaration = declared::write_state(state);
         backup.names_ends = false;
+        // Without a time, each unknown copy counts as unconfirmed.
+        if (newest_ && newest_->backup.own_copies) plan_.known_copies = {newest_->backup.own_copies->copiers};
         plan_.name = {names.empty() ? TopicId() : names.front().owner, no_timestamp};
         plan_.notes.emplace_back(
             "no backup has these topics, so they are rebuilt from their remote segments alone: without their settings "

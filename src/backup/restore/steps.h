@@ -14,7 +14,7 @@ struct Target {
     client::MirrorOverview mirrors;
     TopicId owner{};  ///< of its own backups
     Timestamp now{0};
-    std::map<std::string, std::string> defaults{};  ///< of a broker, by its keys: those that decide on retention
+    std::map<std::string, std::string> defaults{};  ///< the settings of a broker, by their keys
     std::map<std::string, std::string> origins{};   ///< the backups of its restored topics, as far as they are known
     std::size_t brokers = 0;                        ///< registered, also those that are down
     bool is_absent = false;                         ///< the backup is only verified

@@ -353,14 +353,19 @@ class RecordSearch {
         const OffsetRange& chosen = search.chosen.offsets;
         for (const OffsetRange& range : search.unknown.unconfirmed) {
             const Offset end = std::min(range.end, search.end.value_or(range.end));
-            if (options_.accepts_loss || range.start >= end || (chosen.start <= range.start && end <= chosen.end))
-                continue;
-            add_loss(plan_, false,
-                     fmt::format("the offsets {} to {} of {}-{} were copied by a broker that no backup lists. It has "
-                                 "restarted after the last backup, or belongs to a clone of the cluster",
-                                 range.start, end - 1, plan_.topics.at(search.topic).source, search.index),
-                     "add --accept-unconfirmed to restore them if no clone has used the store, or --accept-loss to "
-                     "restore without them");
+            if (range.start >= end || (chosen.start <= range.start && end <= chosen.end)) continue;
+            const std::string loss = fmt::format(
+                "the offsets {} to {} of {}-{} are left out as unconfirmed, because the backups do not know the broker "
+                "that uploaded them. That broker was restarted later, or belongs to a clone that ran from a copy of "
+                "the cluster's disks",
+                range.start, end - 1, plan_.topics.at(search.topic).source, search.index);
+            if (options_.accepts_loss) {
+                plan_.notes.push_back(loss);
+            } else {
+                add_loss(plan_, false, loss,
+                         "if no clone has used the store, add --accept-unconfirmed to restore them. Otherwise add "
+                         "--accept-loss");
+            }
         }
     }
 
@@ -378,11 +383,8 @@ class RecordSearch {
         add(search.left_out.beyond_gaps, "a gap separates them from the restored offsets");
         add(search.left_out.other_history,
             "other records at these offsets, as after an unclean election; --at may restore them");
-        add(search.unknown.needless, "copied by a broker that no backup lists; the restore does not need these copies");
         for (const auto* ranges : {&search.unknown.foreign, &search.unknown.unconfirmed})
-            add(*ranges,
-                "copied by a broker that no backup lists; if no clone of the cluster has used the store, "
-                "--accept-unconfirmed restores them");
+            add(*ranges, "uploaded by a broker that the backups do not know, such as one of a clone");
         add(search.left_out.deleted, "deleted before this backup; use --at to choose an earlier backup");
     }
 

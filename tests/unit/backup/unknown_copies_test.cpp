@@ -32,10 +32,11 @@ class UnknownCopiesTest : public testing::Test {
                             .copied_at = copied_at});
     }
 
-    UnknownCopies drop(bool keeps_additions = false) {
+    UnknownCopies drop(bool keeps_unconfirmed = false) {
         KnownCopies known;
         known.add(listed, backup_time);
-        return drop_unknown_copies(segments, known, {.start = Offset(100), .copied_end = Offset(300)}, keeps_additions);
+        return drop_unknown_copies(segments, known, {.start = Offset(100), .copied_end = Offset(300)},
+                                   keeps_unconfirmed);
     }
 
     std::vector<tiering::Manifest> segments;
@@ -56,7 +57,7 @@ TEST_F(UnknownCopiesTest, SegmentsFromBeforeTheBackupAreForeign) {
     add(unknown_process, 0, 100);
     add(unknown_process, 100, 350);
     add(unknown_process, 350, 400);
-    EXPECT_EQ(drop().foreign, one_range(300, 400));
+    EXPECT_EQ(drop(true).foreign, one_range(0, 400));
     EXPECT_EQ(segments.size(), 1U);
 }
 
@@ -65,8 +66,7 @@ TEST_F(UnknownCopiesTest, LaterSegmentIsUnconfirmedOnlyIfItAddsOffsets) {
     add(unknown_process, 150, 250, after_backup);
     add(unknown_process, 250, 400, after_backup);
     const UnknownCopies dropped = drop();
-    EXPECT_EQ(dropped.needless, one_range(150, 300));
-    EXPECT_TRUE(dropped.foreign.empty());
+    EXPECT_EQ(dropped.foreign, one_range(150, 250));
     EXPECT_EQ(dropped.unconfirmed, one_range(300, 400));
     EXPECT_EQ(segments.size(), 1U);
 }
@@ -84,14 +84,10 @@ TEST_F(UnknownCopiesTest, IncompleteListProvesNoSegmentForeign) {
     EXPECT_EQ(drop().unconfirmed, one_range(300, 400));
 }
 
-TEST_F(UnknownCopiesTest, AcceptedSegmentsStayOnlyIfTheyAddOffsets) {
-    add(own_process, 100, 300);
-    add(unknown_process, 150, 250);
-    add(unknown_process, 300, 400);
-    add(unknown_process, 400, 500, after_backup);
+TEST_F(UnknownCopiesTest, AcceptedUnconfirmedSegmentStays) {
+    add(unknown_process, 300, 400, after_backup);
     EXPECT_TRUE(drop(true).unconfirmed.empty());
-    ASSERT_EQ(segments.size(), 3U);
-    EXPECT_EQ(segments[1].segment.start, Offset(300));
+    EXPECT_EQ(segments.size(), 1U);
 }
 
 TEST_F(UnknownCopiesTest, RestoredSegmentNeverNamesACopier) {
