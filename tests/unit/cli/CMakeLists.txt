@@ -27,6 +27,7 @@ moldau_unit_test(cli
     topic_pattern_test.cpp
     transactional_produce_test.cpp
     txn_commands_test.cpp
+    usage_test.cpp
     values_test.cpp
   USES moldau::protocol
   PRECOMPILED client)
