@@ -11,6 +11,8 @@
 #include <moldau/base/log.h>
 #include <moldau/base/plural.h>
 #include <moldau/config/config_def.h>
+#include <moldau/metadata/tiered_topics.h>
+#include <moldau/metadata/topic_name.h>
 #include <moldau/protocol/api_table.h>
 
 #include "audited_changes.h"
@@ -113,6 +115,11 @@ void log_altered(const Call& call, const Request& request, const Result<typename
         };
         const auto result = std::ranges::find_if(answer->responses, is_result);
         if (result == answer->responses.end() || result->error_code != ErrorCode::none) continue;
+        // A broker sets it for nearly every backup.
+        if (call.request.client_id == metadata::backup_client_id && resource.configs.size() == 1 &&
+            resource.resource_name.view() == metadata::remote_metadata_topic &&
+            resource.configs.front().name.view() == metadata::backup_sequence_key)
+            continue;
         std::vector<std::string> values;
         for (const auto& config : resource.configs)
             values.push_back(value_of(resource.resource_type, config.name, config.value));

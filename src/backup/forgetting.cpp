@@ -9,7 +9,9 @@ namespace {
 
 struct StoredRange {
     Offset start;
-    Offset end;  ///< exclusive
+    Offset end;                             ///< exclusive
+    std::int32_t truncations = 0;           ///< as in PartitionBackup
+    std::optional<LastBatch> last_batch{};  ///< likewise
 };
 
 /// A topic in the newest backup of its cluster.
@@ -25,7 +27,8 @@ std::map<TopicId, StoredTopic> list_stored_topics(const BackupName& name, const 
     for (const auto& [topic_name, topic] : backup.topics) {
         StoredTopic& stored = topics[topic.id] = {name, topic.origin, topic.source_id};
         for (const auto& [index, partition] : topic.partitions)
-            if (partition.end() > partition.start) stored.ranges[index] = {partition.start, partition.end()};
+            if (partition.end() > partition.start)
+                stored.ranges[index] = {partition.start, partition.end(), partition.truncations, partition.last_batch};
     }
     return topics;
 }
@@ -35,6 +38,16 @@ bool has_all_of(const StoredTopic& copy, const StoredTopic& original) {
         const auto range = copy.ranges.find(each.first);
         return range != copy.ranges.end() && range->second.start <= each.second.start &&
                range->second.end >= each.second.end;
+    });
+}
+
+/// Returns whether the topic has other records at the same offsets in one of two backups of its cluster.
+bool has_gone_back(const StoredTopic& earlier, const StoredTopic& later) {
+    return std::ranges::any_of(later.ranges, [&earlier](const auto& each) {
+        const auto range = earlier.ranges.find(each.first);
+        if (range == earlier.ranges.end() || range->second.truncations == each.second.truncations) return false;
+        const std::optional<LastBatch>& last = each.second.last_batch;
+        return !last || last->end != each.second.end || last != range->second.last_batch;
     });
 }
 
@@ -77,6 +90,7 @@ class ForgettingPlanner {
         for (const auto& [id, topic] : topics) deleted_.erase(id);
         own_ = std::move(topics);
         deletions_ = backup->deletions;
+        plan_.lost_records = backup->lost_records;
         return {};
     }
 
@@ -138,14 +152,24 @@ class ForgettingPlanner {
         return {};
     }
 
-    /// A restored topic and its source have the same records only as far as the backup of that restore had them.
-    bool has_restored_all(const StoredTopic& restored, const StoredTopic& topic) {
+    /// Returns the topic as the backup of its restore has it; null if that cannot be read.
+    const StoredTopic* find_source(const StoredTopic& restored) {
         const auto [origin, is_new] = origins_.try_emplace(restored.origin);
         if (const std::optional<BackupName> name = BackupName::parse(restored.origin); is_new && name)
             if (const Result<Backup> backup = read_backup(store_, *name))
                 origin->second = list_stored_topics(*name, *backup);
         const auto source = origin->second.find(restored.source_id);
-        return source != origin->second.end() && has_all_of(source->second, topic);
+        return source == origin->second.end() ? nullptr : &source->second;
+    }
+
+    /// A restored topic and its source have the same records only as far as the backup of that restore had them.
+    bool has_restored_all(const StoredTopic& restored, const StoredTopic& topic) {
+        const StoredTopic* source = find_source(restored);
+        if (source == nullptr || !has_all_of(*source, topic)) return false;
+        // A restored topic counts its own truncations, from 0.
+        if (&restored == &topic)
+            return std::ranges::all_of(topic.ranges, [](const auto& each) { return each.second.truncations == 0; });
+        return !has_gone_back(*source, topic);
     }
 
     void find_copies() {
@@ -163,6 +187,14 @@ class ForgettingPlanner {
             for (const StoredTopic* other : related)
                 if (has_all_of(*other, topic)) entry.copy = other->backup.text();
         }
+        std::erase_if(plan_.lost_records, [&](const LostRecords& lost) {
+            const auto [first, last] = by_source.equal_range(lost.id);
+            return std::any_of(first, last, [&](const auto& each) {
+                const StoredTopic* source = find_source(*each.second);
+                return source != nullptr && source->backup == BackupName{owner_, lost.backup} &&
+                       has_all_of(*each.second, *source);
+            });
+        });
         std::erase_if(plan_.topics,
                       [](const auto& each) { return !each.second.has_records && each.second.segments == 0; });
     }

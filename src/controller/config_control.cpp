@@ -7,6 +7,7 @@
 #include <fmt/ranges.h>
 
 #include <moldau/base/assert.h>
+#include <moldau/base/number.h>
 #include <moldau/metadata/enforced_settings.h>
 #include <moldau/metadata/image_builder.h>
 #include <moldau/metadata/mirrors.h>
@@ -192,6 +193,10 @@ ApiError alter(const metadata::Image& image, const metadata::ConfigView& config,
         const auto operation = static_cast<ConfigOperation>(from.config_operation);
         if (!from.value && operation != ConfigOperation::remove) return null_value(from.name);
         changes.push_back({from.name.str(), operation, from.value ? from.value->str() : ""});
+        // The late request of a former writer must not make the cluster look like an old copy of itself.
+        if (from.name.view() == metadata::backup_sequence_key && operation == ConfigOperation::set)
+            if (const auto value = parse_number<std::int64_t>(changes.back().value))
+                changes.back().value = fmt::to_string(std::max(*value, metadata::backup_sequence(image)));
     }
     const ConfigResource changed{static_cast<ResourceType>(resource.resource_type), resource.resource_name.str()};
     if (changed.type == ResourceType::topic && image.find_topic(std::string_view(changed.name)) != nullptr &&
@@ -225,7 +230,7 @@ ApiError alter(const metadata::Image& image, const metadata::ConfigView& config,
         // The tools that send this request know nothing of mirrors, rules, protection and the balancer.
         const bool stays = metadata::is_mirror_key(key) || metadata::is_cluster_state(key) ||
                            key == metadata::protected_key || key == metadata::backup_owner_key ||
-                           key.starts_with("moldau.balance.");
+                           key == metadata::backup_sequence_key || key.starts_with("moldau.balance.");
         if (!after.contains(key) && !stays) made.push_back({config_record(resource, key, std::nullopt), 0});
     }
     if (auto error = check_change(image, config, resource, after, after, made, false); error.is_error()) return error;

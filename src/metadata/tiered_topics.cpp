@@ -3,8 +3,10 @@
 
 #include <fmt/ranges.h>
 
+#include <moldau/base/number.h>
 #include <moldau/config/config_def.h>
 #include <moldau/metadata/tiered_topics.h>
+#include <moldau/metadata/topic_name.h>
 
 namespace moldau::metadata {
 namespace {
@@ -23,7 +25,25 @@ std::unexpected<Error> reject_tiered(const std::vector<std::string>& topics) {
                     topics.size() == 1 ? "topic" : "topics", fmt::join(topics, "', '"), remote_storage_key));
 }
 
+ConfigResource catalogue_resource() {
+    return {ResourceType::topic, std::string(remote_metadata_topic)};
+}
+
 }  // namespace
+
+std::int64_t backup_sequence(const Image& image) {
+    const std::string* value = image.find_config(catalogue_resource(), backup_sequence_key);
+    return value == nullptr ? 0 : parse_number<std::int64_t>(*value).value_or(0);
+}
+
+bool have_settings_changed(const Image& before, const Image& after) {
+    const auto without_catalogue = [](const Image& image) {
+        auto configs = image.configs;
+        configs.erase(catalogue_resource());
+        return configs;
+    };
+    return before.configs != after.configs && without_catalogue(before) != without_catalogue(after);
+}
 
 bool has_written_backups(const Image& image, TopicId owner) {
     const std::string* value = image.find_config({ResourceType::broker, ""}, backup_owner_key);

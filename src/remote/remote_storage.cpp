@@ -263,7 +263,8 @@ class BrokerStorage final : public background::Service, public node::RemotePort 
                 if (first_.charge(finding_tiered_topics)) co_await runtime::next_slice(first_);
                 if (!applied_.image->find_topic(topic->id)) sweeper_->on_deleted(topic->id);
             }
-            if (backups_ && before.image->configs != applied_.image->configs) backups_->on_topics_changed();
+            if (backups_ && metadata::have_settings_changed(*before.image, *applied_.image))
+                backups_->on_topics_changed();
             bucket_.traffic().uploads.set_rate(number("remote.log.manager.copy.max.bytes.per.second"));
             bucket_.traffic().downloads.set_rate(number("remote.log.manager.fetch.max.bytes.per.second"));
             bucket_.leave_to_other_cluster(is_clone());

@@ -75,7 +75,7 @@ class BackupTest(unittest.TestCase):
         self.site.run(*self.restore, "--topics", "single", "--as", "again", "--execute")
         self.assertEqual(self.site.read("again"), RECORDS)
 
-    def test_records_behind_an_unclean_election_are_listed_and_can_be_restored(self):
+    def fill_beside_a_stopped_follower(self):
         self.cluster, self.site = self.start(["broker,controller", "broker", "broker"])
         own = {"min_insync_replicas": 1, "segment_ms": 200}
         tiers.create(self.site, "t", "--replica-assignment", "2:3", **own)
@@ -84,7 +84,8 @@ class BackupTest(unittest.TestCase):
         self.site.write("t", RECORDS[10:], *tiers.SMALL_BATCHES)
         backups.wait_for(self.root, lambda each: backups.partition(each, "t")["copied_end"] == len(RECORDS))
         backups.wait_for_end(self.root, "t", len(RECORDS))
-        before = backups.now()
+
+    def elect_the_follower(self):
         self.cluster.node(2).kill()
         self.cluster.node(3).start()
 
@@ -94,11 +95,26 @@ class BackupTest(unittest.TestCase):
 
         processes.wait_until(is_elected, "the unclean election", poll_s=0.2)
         self.cluster.node(2).start()
+
+    def test_unclean_election_is_noticed_although_the_log_has_grown_again(self):
+        self.fill_beside_a_stopped_follower()
+        self.root.rename(self.directory / "away")
+        self.elect_the_follower()
+        self.site.write("t", tiers.values(5000, 6200), *tiers.SMALL_BATCHES)
+        (self.directory / "away").rename(self.root)
+        backups.wait_for(self.root, lambda each: [lost["name"] for lost in each.get("lost_records", [])] == ["t"])
+
+    def test_records_behind_an_unclean_election_are_listed_and_can_be_restored(self):
+        self.fill_beside_a_stopped_follower()
+        before = backups.now()
+        self.elect_the_follower()
         others = tiers.values(5000, 5100)
         self.site.write("t", others)
         backups.wait_for(self.root, lambda each: backups.partition(each, "t")["copied_end"] == 110)
         backups.wait_for_end(self.root, "t", 110)
-        plan = self.site.json(*self.restore, "--topics", "t", "--as", "newest", "--execute")
+        newest = (*self.restore, "--topics", "t", "--as", "newest", "--execute")
+        self.assertIn("topic 't' may have lost records", self.site.rejects(*newest))
+        plan = self.site.json(*newest, "--accept-loss")
         self.assertEqual([each["end"] for each in plan["omissions"] if "unclean" in each["reason"]], [len(RECORDS)])
         self.assertEqual(self.site.read("newest"), RECORDS[:10] + others)
         self.site.run(*self.restore, "--topics", "t", "--as", "earlier", "--at", before, "--execute")

@@ -2,6 +2,7 @@
 """Restores with a wrong time, a spare or a clone on the store, old disks, and schemas that have changed meanwhile."""
 
 import json
+import re
 import shutil
 import unittest
 
@@ -10,6 +11,7 @@ from restoring import HOUR_MS, RECORDS, SETTINGS, RestoringTest
 
 # isort: split
 import backups
+import moldau_broker
 import tiers
 import wire
 from mirrors import Site
@@ -91,6 +93,157 @@ class OriginTest(WholeBackups):
     def node_from(self, copy):
         return MoldauBroker(copy, overrides=SETTINGS | self.settings | self.store)
 
+    def expect_question(self, site, topics):
+        """Returns the options that the restore offers for the state before a loss, and for the latest state."""
+        message = site.rejects(*self.restore, "--execute")
+        self.assertIn(f"{topics} may have lost records", message)
+        self.assertNotIn("records were deleted", site.attempt(*self.restore).stdout)
+        return re.search(r"(--backup=\S+) restores the state before the loss, and (\S+)", message).groups()
+
+    def copy_running_disk(self):
+        self.old_node.server.pause()
+        copy = self.copy_data()
+        self.old_node.server.resume()
+        return copy
+
+    def await_clone_mark(self, site):
+        processes.wait_until(lambda: "moldau.remote.clone" in site.run("config", "describe", "--brokers"), "the mark")
+
+    def test_old_copy_with_all_metadata_does_not_take_over_the_backups(self):
+        self.back_up("t")
+        copy = self.copy_running_disk()
+        self.back_up("t", MORE)
+        self.old_node.kill()
+        with self.node_from(copy) as clone:
+            Site(clone.address).write("t", OTHER)
+            self.await_clone_mark(Site(clone.address))
+        _, site, _ = self.start()
+        site.run(*self.restore, "--execute")
+        self.assertTrue(site.read("t") == RECORDS + MORE)
+
+    def test_old_copy_that_lacks_a_topic_does_not_take_over_the_backups(self):
+        self.back_up("t")
+        copy = self.copy_running_disk()
+        self.back_up("later")
+        self.old_node.kill()
+        # Restarts without the store let its metadata overtake that of the original.
+        self.root.rename(self.directory / "away")
+        clone = self.enterContext(self.node_from(copy))
+        Site(clone.address).run("topic", "create", "wide", "--partitions", 50)
+        clone.stop()
+        (self.directory / "away").rename(self.root)
+        clone.start()
+        self.await_clone_mark(Site(clone.address))
+        self.assertTrue(any("is a clone" in line for line in clone.server.lines()))
+
+    def test_restore_asks_after_an_old_copy_was_declared_the_original(self):
+        self.back_up("t")
+        copy = self.copy_running_disk()
+        self.back_up("t", MORE)
+        self.old_node.kill()
+        with self.node_from(copy) as successor:
+            site = Site(successor.address)
+            self.await_clone_mark(site)
+            site.run("config", "alter", "--brokers", "--add", "moldau.remote.clone=false")
+            site.write("t", OTHER[:100])
+            backups.wait_for(self.root, lambda each: backups.end(each, "t") == 1100 and not backups.lagging(each))
+            self.assertIn("may have lost records", site.rejects(*self.restore, "--topics", "t"))
+            moldau_broker.run("remote", "verify", *self.restore[2:])
+        _, site, _ = self.start()
+        earlier, latest = self.expect_question(site, "topic 't'")
+        owner = earlier.removeprefix("--backup=").partition("/")[0]
+        forget = ("remote", "forget", owner, *self.restore[2:], "--execute")
+        self.assertIn(earlier, site.rejects(*forget))
+        site.run(*self.restore, earlier, "--execute")
+        self.assertTrue(site.read("t") == RECORDS + MORE)
+
+        def lacks_only_the_latest_state():
+            message = site.rejects(*forget)
+            return "may have lost" not in message and "no other cluster's newest backup has, such as 't'" in message
+
+        # The restored topic has all offsets of the latest state, but other records there.
+        backups.wait_for(self.root, lambda each: "source" in str(each["topics"]) and backups.end(each, "t") == 1500)
+        processes.wait_until(lacks_only_the_latest_state, "a backup of the restored topic")
+        site.run(*self.restore, latest, "--topics", "t", "--as", "latest", "--execute")
+        self.assertTrue(site.read("latest") == RECORDS + OTHER[:100])
+
+    def test_restore_asks_about_a_topic_that_a_snapshot_at_the_same_address_lacks(self):
+        self.back_up("idle")
+        copy = self.copy_running_disk()
+        self.back_up("later")
+        self.old_node.kill()
+        shutil.rmtree(self.old_node.data)
+        (copy / "data").rename(self.old_node.data)
+        self.old_node.start()
+        backups.wait_for(self.root, lambda each: [lost["name"] for lost in each.get("lost_records", [])] == ["later"])
+        self.old_node.kill()
+        _, site, _ = self.start()
+        site.run(*self.restore, self.expect_question(site, "topic 'later'")[0], "--execute")
+        self.assertTrue(site.read("later") == RECORDS)
+
+    def test_old_disks_are_still_recognised_after_their_first_backup_has_failed(self):
+        self.back_up("idle")
+        copy = self.copy_running_disk()
+        owner = self.back_up("later")["name"].partition("/")[0]
+        self.old_node.kill()
+        shutil.rmtree(self.old_node.data)
+        (copy / "data").rename(self.old_node.data)
+        # The next backup is named after the newest one, and a folder of that name makes it fail.
+        folder, future = self.root / "moldau" / owner / "backups", int(backups.now()) + 30_000
+        max(folder.glob("*.json")).rename(folder / f"{future:020}.json")
+        obstacle = folder / f"{future + 1:020}.json"
+        (obstacle / "in-the-way").mkdir(parents=True)
+        self.old_node.start()
+        processes.wait_until(lambda: any(obstacle.name in line for line in self.old_node.server.lines()), "the failure")
+        self.old.run("topic", "create", "wide", "--partitions", 50)  # Its metadata overtakes that of the backup.
+        self.old_node.stop()
+        shutil.rmtree(obstacle)
+        self.old_node.start()
+        backups.wait_for(self.root, lambda each: [lost["name"] for lost in each.get("lost_records", [])] == ["later"])
+
+    def test_old_copy_that_lacks_only_a_schema_is_a_clone(self):
+        self.back_up("t")
+        self.old_registry.register("early", avro_record("Early", "cents"))
+        first = backups.wait_for(self.root, lambda each: each["schemas"])
+        copy = self.copy_running_disk()
+        self.old_registry.register("late", avro_record("Late", "cents"))
+        last = backups.wait_for(self.root, lambda each: "Late" in str(each["schemas"]))
+        self.assertGreater(last["writer"]["sequence"], first["writer"]["sequence"])
+        self.old_node.kill()
+        self.await_clone_mark(Site(self.enterContext(self.node_from(copy)).address))
+
+    def test_sequence_of_the_backups_does_not_fall(self):
+        reached = self.back_up("t")["writer"]["sequence"]
+        self.old_node.stop()
+        self.root.rename(self.directory / "away")  # No further backup raises it.
+        self.old_node.start()
+        catalogue = ("--topic", "__remote_log_metadata")
+        self.old.run("config", "alter", *catalogue, "--add", "moldau.remote.backup.sequence=0")
+        value = re.search(r"backup\.sequence\W+(\d+)", self.old.run("config", "describe", *catalogue))[1]
+        self.assertGreaterEqual(int(value), reached)
+        self.assertTrue(any("backup.sequence=0" in line for line in self.old_node.server.lines()))
+
+    def test_old_copy_without_backups_is_recognised(self):
+        self.fill_tiered()
+        copy = self.copy_running_disk()
+        self.back_up("t", MORE)
+        self.old_node.kill()
+        self.await_clone_mark(Site(self.enterContext(self.clone_without_backups(copy)).address))
+
+    def test_cluster_that_has_moved_with_all_records_continues_its_backups(self):
+        self.back_up("t")
+        self.back_up("deleted")
+        self.back_up("t", MORE)
+        self.old.run("topic", "delete", "deleted")
+        self.old_node.kill()
+        self.assertFalse(any("backup.sequence" in line for line in self.old_node.server.lines()))
+        with self.node_from(self.copy_data()) as moved:
+            Site(moved.address).write("t", OTHER)
+            backups.wait_for_end(self.root, "t", len(RECORDS + MORE + OTHER))
+        _, site, _ = self.start()
+        site.run(*self.restore, "--execute")
+        self.assertTrue(site.read("t") == RECORDS + MORE + OTHER)
+
     def test_backup_after_old_disks_were_put_back_has_only_their_history(self):
         tiers.create(self.old, "tiered", segment_ms=200)
         for topic in ("plain", "tiered"):
@@ -112,9 +265,12 @@ class OriginTest(WholeBackups):
             backups.wait_for_end(self.root, topic, len(RECORDS + OTHER))
         self.old_node.kill()
         _, site, _ = self.start()
-        site.run(*self.restore, "--execute")
+        earlier, latest = self.expect_question(site, "2 topics such as 'plain'")
+        site.run(*self.restore, latest, "--execute")
         for topic in ("plain", "tiered"):
             self.assertTrue(site.read(topic) == RECORDS + OTHER, topic)
+            site.run(*self.restore, earlier, "--topics", topic, "--as", f"{topic}-earlier", "--execute")
+            self.assertTrue(site.read(f"{topic}-earlier") == RECORDS + MORE, topic)
 
     def test_time_finds_its_history_after_disks_were_put_back_twice(self):
         tiers.create(self.old, "t", segment_ms=200)
@@ -167,7 +323,7 @@ class OriginTest(WholeBackups):
         clone = self.enterContext(self.clone_without_backups(copy))
         processes.wait_until(lambda: any("is a clone" in line for line in clone.server.lines()), "the warning", 20)
         site = Site(clone.address)
-        processes.wait_until(lambda: "moldau.remote.clone" in site.run("config", "describe", "--brokers"), "the mark")
+        self.await_clone_mark(site)
         site.run("config", "alter", "--brokers", "--add", "moldau.remote.clone=false")
         site.write("t", OTHER, *tiers.SMALL_BATCHES)
         self.await_copies(clone, "t", len(RECORDS + OTHER))

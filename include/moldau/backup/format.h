@@ -63,6 +63,14 @@ struct Deletion {
     bool operator==(const Deletion&) const = default;
 };
 
+/// Records that the cluster no longer has, although nobody has deleted them.
+struct LostRecords {
+    std::string topic;
+    TopicId id;
+    Timestamp backup;  ///< that has them
+    auto operator<=>(const LostRecords&) const = default;
+};
+
 using PackSizes = std::map<PackName, std::uint64_t>;
 
 /// The process that has written a backup, as its cluster's metadata had it. Copies of a cluster's disks share the
@@ -76,6 +84,7 @@ struct WriterStamp {
     Timestamp moved_at{0};        ///< when the cluster has last found a backup that was not written at its addresses
     Timestamp started_at{0};      ///< when this writer has begun
     std::int64_t renewal_ms = 0;  ///< it writes the next backup within this time, also if nothing changes; 0: unknown
+    std::int64_t sequence = 0;    ///< its cluster's metadata::backup_sequence has reached this; 0: unknown
     bool operator==(const WriterStamp&) const = default;
 };
 
@@ -122,6 +131,7 @@ struct Backup {
     Timestamp forked_at = no_timestamp;     ///< earlier backups are of another history, whose disks were replaced
     std::optional<OwnCopies> own_copies{};  ///< `nullopt` in the backups of Moldau 0.5
     std::set<Uuid> clone_writers{};  ///< the incarnations of the clones that have written backups under this owner
+    std::set<LostRecords> lost_records{};
 
     /// Returns "orders-0" and so on.
     std::vector<std::string> lagging_partitions() const;

@@ -44,6 +44,9 @@ class BackupSeries {
                                                const std::optional<DeletedSegmentsByTopic>& segments,
                                                const std::map<TopicId, Deletion>& earlier, Timestamp now,
                                                std::int64_t delay_ms) const;
+    /// Returns the protected backups after which a topic may have lost records, except those from which `next` has a
+    /// restoration of that topic.
+    std::set<LostRecords> find_lost_records(const Backup& next, Timestamp now, std::int64_t delay_ms) const;
 
     std::optional<Timestamp> newest() const;
     /// Counts only the backups that were read.
@@ -57,6 +60,7 @@ class BackupSeries {
         std::int32_t truncations = 0;
         bool has_extents = false;
         bool has_segments = false;
+        std::optional<LastBatch> last_batch{};  ///< only if the records end with it
     };
     struct TopicSpans {
         std::string name;
@@ -68,6 +72,8 @@ class BackupSeries {
         std::uint32_t declaration_crc = 0;
         std::set<PackName> packs{};
         std::map<TopicId, TopicSpans> topics{};
+        Timestamp forked_at = no_timestamp;
+        Uuid writer{};  ///< its incarnation
 
         /// Returns an empty span for an unknown partition.
         Span span_of(TopicId topic, std::int32_t index) const;
@@ -77,6 +83,13 @@ class BackupSeries {
     static Summary summary_of(const Backup& backup);
     /// Returns true if `middle` is the last backup before a change that may have been a mistake.
     static bool precedes_loss(const Summary& before, const Summary& middle, const Summary& after);
+    /// Returns true if the topic may have lost records between the backup `before` and its successor `after`.
+    /// `present`: the newest one.
+    static bool has_lost(TopicId topic, const Entries::value_type& before, const Summary& after,
+                         const Summary& present);
+    /// Returns the newest complete backup from `first` to `last` that has the same records of the topic as `last`;
+    /// `last` if there is none.
+    static Timestamp prefer_complete(TopicId topic, Entries::const_iterator first, Entries::const_iterator last);
     /// Returns the time of the newest backup that is known to have the topic; `no_timestamp` if there is none.
     Timestamp last_with(TopicId topic) const;
     /// Returns true if that backup names remote segments of the topic.

@@ -33,6 +33,7 @@ enum class Kinship : std::uint8_t {
     readdressed,  ///< it was this cluster, at another address
     replaced,     ///< it had this address, but another history: the disks were put back from a copy
     other,        ///< another history at another address: this cluster or that one is a clone
+    undecided,    ///< this broker's metadata lags, or is of a copy in which the writer's broker has not started yet
 };
 
 struct RoundOptions {
@@ -51,6 +52,10 @@ struct RoundOptions {
     /// Returns false if this cluster has certainly not copied the segment.
     std::function<bool(const tiering::SegmentName&)> may_be_own{};
     std::function<OwnCopies()> list_own_copies{};
+    /// Returns metadata::backup_sequence as far as this broker knows it; 0 if there is none.
+    std::function<std::int64_t()> read_sequence{};
+    /// Sets it. Returns whether the controller has confirmed that.
+    std::function<runtime::Task<bool>(std::int64_t)> write_sequence{};
     bool replaces_others = false;  ///< the operator has declared any other writer gone
     bool expects_backups = false;  ///< the cluster has written some, so a store without any is the wrong one
     std::int64_t renewal_ms = 0;   ///< after this time an unchanged backup is written again; 0: never
@@ -98,6 +103,8 @@ class Writer {
     /// Takes the newest backup as the one to continue. Returns whether it is of another history.
     runtime::Task<client::Outcome<bool>> begin(const RoundOptions& options, RoundReport& report);
     void begin_new_history();
+    /// Returns the sequence for the stamp of `next`, once the metadata has it.
+    runtime::Task<std::int64_t> advance_sequence(const RoundOptions& options, const Backup& next);
     /// Fails if a backup of another history has appeared, and this cluster is the clone. Returns the writers of
     /// the clones of this cluster that have written one.
     client::Outcome<std::vector<WriterStamp>> judge_other_writers(const RoundOptions& options, RoundReport& report);
@@ -136,12 +143,17 @@ class Writer {
     Timestamp started_at_{0};                    ///< likewise
     /// The `forked_at` of the history that this cluster has replaced.
     Timestamp other_history_{0};
-    std::set<Uuid> clone_writers_;  ///< as in Backup
-    std::set<Uuid> late_writers_;   ///< ended processes that have added a backup
-    bool expects_backups_ = false;  ///< as in the options of the current round
-    bool has_completed_ = false;    ///< a round has ended without a problem
-    bool has_compared_ = false;     ///< the leaders have compared their logs with the loaded extents
-    bool lists_segments_ = false;   ///< the store may have segments of another history that no backup names
+    std::int64_t sequence_ = 0;                          ///< the metadata has certainly reached it
+    std::optional<runtime::TimePoint> undecided_since_;  ///< of the newest backup's writer
+    std::int64_t loaded_sequence_ = 0;  ///< of the backup that this writer continues, which may be another history's
+    std::set<Uuid> clone_writers_;      ///< as in Backup
+    std::set<Uuid> late_writers_;       ///< ended processes that have added a backup
+    bool expects_backups_ = false;      ///< as in the options of the current round
+    bool has_completed_ = false;        ///< a round has ended without a problem
+    bool owes_sequence_ = false;        ///< the cluster has changed since the sequence was raised
+    bool is_fork_unstored_ = false;     ///< a new history has begun, and may have no backup yet
+    bool has_compared_ = false;         ///< the leaders have compared their logs with the loaded extents
+    bool lists_segments_ = false;       ///< the store may have segments of another history that no backup names
 };
 
 }  // namespace moldau::backup

@@ -2,6 +2,7 @@
 // Topics with tiered storage. A node without a store must not open their replicas: it would raise the log start to the
 // first local segment, and the leader would then delete the remote segments. Pure.
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -21,7 +22,16 @@ inline constexpr std::string_view clone_key = "moldau.remote.clone";
 /// A setting of the cluster, with the owner of its backups once it has written one. From then on, a store without these
 /// backups is the wrong store.
 inline constexpr std::string_view backup_owner_key = "moldau.remote.backup.owner";
+/// A setting of `__remote_log_metadata`. It is raised before each backup that has other topics, records, schemas or
+/// settings than the last one, so a copy of the disks that lacks any of them has a lower value than that backup.
+inline constexpr std::string_view backup_sequence_key = "moldau.remote.backup.sequence";
+/// Of the requests of the backups' writer.
+inline constexpr std::string_view backup_client_id = "moldau-backup";
 
+/// Returns 0 before the first such backup.
+std::int64_t backup_sequence(const Image& image);
+/// Returns whether the images differ in any setting but those of `__remote_log_metadata`.
+bool have_settings_changed(const Image& before, const Image& after);
 /// Returns whether the cluster has written a backup as `owner`.
 bool has_written_backups(const Image& image, TopicId owner);
 

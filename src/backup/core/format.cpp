@@ -13,6 +13,9 @@
 namespace moldau::backup {
 namespace {
 
+/// Keeps the successor of a damaged value within the range of its setting.
+constexpr std::int64_t max_sequence = 1LL << 51;
+
 constexpr std::int64_t backup_version = 2;
 
 using PackIndexes = std::map<PackName, std::size_t>;
@@ -311,6 +314,7 @@ void write_circumstances(Json& json, const Backup& backup) {
         json.field("id", writer->incarnation.to_string()).field("metadata_offset", writer->metadata_offset.value());
         json.field("moved_at", writer->moved_at.value()).field("started_at", writer->started_at.value());
         if (writer->renewal_ms > 0) json.field("renewal_ms", writer->renewal_ms);
+        if (writer->sequence > 0) json.field("sequence", writer->sequence);
         json.bytes_field("address", bytes_of(writer->address)).end_object();
     }
     if (backup.forked_at != no_timestamp) json.field("forked_at", backup.forked_at.value());
@@ -319,6 +323,14 @@ void write_circumstances(Json& json, const Backup& backup) {
         if (!backup.own_copies->is_complete) json.field("lacks_copiers", true);
     }
     if (!backup.clone_writers.empty()) write_ids(json.key("clone_writers"), backup.clone_writers);
+    if (!backup.lost_records.empty()) {
+        json.key("lost_records").begin_array();
+        for (const LostRecords& lost : backup.lost_records) {
+            json.begin_object().field("name", lost.topic).field("id", lost.id.to_string());
+            json.field("backup_time", lost.backup.value()).end_object();
+        }
+        json.end_array();
+    }
     if (!backup.unfinished.empty()) {
         json.key("unfinished").begin_array();
         for (const auto& [name, origin] : backup.unfinished)
@@ -342,6 +354,8 @@ Result<> read_circumstances(const boost::json::value& root, Backup& backup) {
         backup.writer->moved_at = Timestamp(integer_member(*writer, "moved_at").value_or(0));
         backup.writer->started_at = Timestamp(integer_member(*writer, "started_at").value_or(0));
         backup.writer->renewal_ms = integer_member(*writer, "renewal_ms").value_or(0);
+        backup.writer->sequence =
+            std::clamp<std::int64_t>(integer_member(*writer, "sequence").value_or(0), 0, max_sequence);
     }
     backup.forked_at = Timestamp(integer_member(root, "forked_at").value_or(no_timestamp.value()));
     if (find_member(root, "copiers") != nullptr) {
@@ -351,6 +365,12 @@ Result<> read_circumstances(const boost::json::value& root, Backup& backup) {
     }
     MOLDAU_TRY(clone_writers, ids_in(root, "clone_writers"));
     backup.clone_writers = std::move(clone_writers);
+    for (const boost::json::value& topic : elements_in(root, "lost_records")) {
+        MOLDAU_TRY(name, bytes_in(topic, "name"));
+        MOLDAU_TRY(id, id_in(topic));
+        MOLDAU_TRY(time, integer_in<std::int64_t>(topic, "backup_time"));
+        backup.lost_records.insert({std::move(name), id, Timestamp(time)});
+    }
     for (const boost::json::value& topic : elements_in(root, "unfinished")) {
         MOLDAU_TRY(name, bytes_in(topic, "name"));
         MOLDAU_TRY(origin, bytes_in(topic, "backup"));

@@ -26,7 +26,14 @@ BackupSeries::Summary BackupSeries::summary_of(const Backup& backup) {
     for (const auto& [name, topic] : backup.topics)
         for (const auto& [index, each] : topic.partitions)
             summary.topics.try_emplace(topic.id, name).first->second.partitions[index] = {
-                each.start, each.end(), each.truncations, !each.extents.empty(), each.copied_end > each.start};
+                each.start,
+                each.end(),
+                each.truncations,
+                !each.extents.empty(),
+                each.copied_end > each.start,
+                each.last_batch && each.last_batch->end == each.end() ? each.last_batch : std::nullopt};
+    summary.forked_at = backup.forked_at;
+    if (backup.writer) summary.writer = backup.writer->incarnation;
     return summary;
 }
 
@@ -133,14 +140,71 @@ std::map<TopicId, Deletion> BackupSeries::find_deletions(const Backup& next, Tim
             const bool is_gone = !present.topics.contains(id);
             const auto has_deleted = [&present, is_gone, topic_id = id](const auto& partition) {
                 const Span span = present.span_of(topic_id, partition.first);
-                return partition.second.has_extents && (is_gone || span.start > partition.second.start ||
-                                                        span.truncations != partition.second.truncations);
+                const bool has_other_records = span.truncations != partition.second.truncations &&
+                                               (!span.last_batch || span.last_batch != partition.second.last_batch);
+                return partition.second.has_extents &&
+                       (is_gone || span.start > partition.second.start || has_other_records);
             };
             if ((is_gone || !deletions.contains(id)) && std::ranges::any_of(topic.partitions, has_deleted))
                 deletions[id] = {topic.name, until};
         }
     }
     return deletions;
+}
+
+bool BackupSeries::has_lost(TopicId topic, const Entries::value_type& before, const Summary& after,
+                            const Summary& present) {
+    const bool has_forked = after.forked_at > before.first;
+    // Otherwise it was deleted.
+    if (!has_forked && !after.topics.contains(topic)) return false;
+    return std::ranges::any_of(before.second.value().topics.at(topic).partitions, [&](const auto& each) {
+        const auto& [index, span] = each;
+        const Span later = after.span_of(topic, index);
+        const bool is_unchanged = span.last_batch && (span.last_batch == later.last_batch ||
+                                                      span.last_batch == present.span_of(topic, index).last_batch);
+        return span.end > span.start && !is_unchanged && (has_forked || later.truncations > span.truncations);
+    });
+}
+
+// A partition is often offline before it loses records, and the backups of that time count as incomplete.
+Timestamp BackupSeries::prefer_complete(TopicId topic, Entries::const_iterator first, Entries::const_iterator last) {
+    const auto has_same_records = [&](const Summary& earlier) {
+        return std::ranges::all_of(last->second.value().topics.at(topic).partitions, [&](const auto& each) {
+            const Span span = earlier.span_of(topic, each.first);
+            return span.end == each.second.end && span.truncations == each.second.truncations;
+        });
+    };
+    for (auto each = last; has_same_records(each->second.value()); --each) {
+        if (each->second.value().is_complete) return each->first;
+        if (each == first) break;
+    }
+    return last->first;
+}
+
+std::set<LostRecords> BackupSeries::find_lost_records(const Backup& next, Timestamp now, std::int64_t delay_ms) const {
+    std::set<LostRecords> lost;
+    if (delay_ms == 0) return lost;
+    std::set<std::pair<TopicId, Timestamp>> restored;
+    for (const auto& [name, topic] : next.topics)
+        if (const std::optional<BackupName> origin = BackupName::parse(topic.origin))
+            restored.emplace(topic.source_id, origin->time);
+    const Summary present = summary_of(next);
+    const auto first = first_recent(now, delay_ms);
+    const auto is_own = [&next](const Entries::value_type& each) {
+        return each.second.value().is_readable && !next.clone_writers.contains(each.second.value().writer);
+    };
+    for (auto each = first; each != entries_.end(); ++each) {
+        if (!is_own(*each)) continue;
+        const auto successor = std::find_if(std::next(each), entries_.end(), is_own);
+        const Summary& after = successor == entries_.end() ? present : successor->second.value();
+        for (const auto& [id, topic] : each->second.value().topics) {
+            if (!has_lost(id, *each, after, present)) continue;
+            const Timestamp time = prefer_complete(id, first, each);
+            if (!restored.contains({id, time}) && !restored.contains({id, each->first}))
+                lost.insert({topic.name, id, time});
+        }
+    }
+    return lost;
 }
 
 Timestamp BackupSeries::last_with(TopicId topic) const {

@@ -69,6 +69,7 @@ class BackupChoice {
         MOLDAU_CHECK(prefer_complete(is_begun || target_.is_absent ? std::vector{chosen->name} : names, *chosen));
         check_left_out();
         check_writer();
+        check_lost_records(is_free && !target_.is_absent);
         compare_with_newest(is_free && options_.topics.empty());
         return {};
     }
@@ -149,6 +150,34 @@ class BackupChoice {
                                  "that ran from a copy of the same disks. It may then have that cluster's records",
                                  writer->address),
                      "choose an earlier backup with --at, or add --accept-loss to use this one");
+    }
+
+    /// The store has the last copy of these records, and only for the deletion delay.
+    void check_lost_records(bool asks) {
+        std::map<BackupName, std::set<std::string>> topics_by_backup;
+        for (const LostRecords& lost : plan_.backup.lost_records) {
+            if (!options_.selects(lost.topic)) continue;
+            const BackupName earlier{plan_.name.owner, lost.backup};
+            topics_by_backup[earlier].insert(lost.topic);
+            plan_.omissions.push_back({lost.topic, lost.id, std::nullopt, std::nullopt,
+                                       fmt::format("records that the cluster may have lost before this backup; "
+                                                   "--backup={} has them",
+                                                   earlier.text())});
+        }
+        if (!asks) return;
+        for (const auto& [earlier, topics] : topics_by_backup)
+            add_loss(
+                plan_, options_.accepts_loss,
+                fmt::format("{}'{}' may have lost records that the backup of {} has, in an unclean election or in a "
+                            "start from an old copy of the disks",
+                            topics.size() == 1 ? "topic " : fmt::format("{} topics such as ", topics.size()),
+                            *topics.begin(), utc(earlier.time)),
+                fmt::format(
+                    "--backup={} restores the state before the loss, and --backup={} the latest state. The former also "
+                    "needs --accept-loss if a partition was offline at that time. To keep both, restore one state, and "
+                    "then each topic with the other --backup and --topics TOPIC --as NEW_NAME. A running cluster "
+                    "removes its lost records from the store after moldau.remote.delete.delay.ms, by default 24 hours",
+                    earlier.text(), plan_.name.text()));
     }
 
     Outcome<> read_newest(const std::vector<BackupName>& owned) {

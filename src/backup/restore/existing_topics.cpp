@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <moldau/base/number.h>
+#include <moldau/base/utc.h>
 #include <moldau/client/admin/configs.h>
 #include <moldau/client/offsets.h>
 #include <moldau/metadata/mirrors.h>
@@ -20,8 +21,15 @@ namespace {
 
 /// Names the backup too, because by itself --as takes the newest one with a topic of that name.
 std::string advice_beside(const RestoredTopic& topic, const RestorePlan& plan) {
-    return fmt::format("'--topics {} --as NEW_NAME{}' restores the backup under another name", topic.source,
-                       plan.name.time == no_timestamp ? "" : " --backup=" + plan.name.text());
+    std::string advice =
+        fmt::format("'--topics {} --as NEW_NAME{}' restores the backup under another name", topic.source,
+                    plan.name.time == no_timestamp ? "" : " --backup=" + plan.name.text());
+    for (const LostRecords& lost : plan.backup.lost_records)
+        if (lost.id == topic.source_id)
+            advice +=
+                fmt::format(". The topic may have lost records that it had at {}; for those, use --backup={} instead",
+                            utc(lost.backup), BackupName{plan.name.owner, lost.backup}.text());
+    return advice;
 }
 
 /// Advises a deletion only for a topic that has never had a record.

@@ -71,7 +71,7 @@ Task<Outcome<client::Answer<protocol::BackUpRecordsResponse>>> RecordRound::ask(
     for (const Item* item : items) {
         const std::vector<Extent>& extents = item->partition->extents;
         request.partitions.push_back({item->id, PartitionIndex(item->name.partition), item->partition->end(),
-                                      extents.empty() ? no_leader_epoch : extents.back().last_epoch,
+                                      extents.empty() ? item->partition->copied_epoch : extents.back().last_epoch,
                                       item->rewrite.value_or(no_offset)});
         const std::optional<LastBatch>& last = item->partition->last_batch;
         if (compares_batches_ && !pack && last && !extents.empty() && last->end == extents.back().end)

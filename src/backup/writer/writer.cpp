@@ -22,6 +22,8 @@ namespace {
 constexpr std::size_t max_pack_removals_in_round = 256;
 /// A backup whose name is further from the time of its writing has come from a wrong clock.
 constexpr std::int64_t max_name_error_ms = 60'000;
+/// For the last writer's broker, whose address tells a clone from disks that were put back.
+constexpr runtime::Duration max_wait_for_last_writer = std::chrono::minutes(5);
 
 std::unexpected<client::Failure> found_original(const WriterStamp& writer, RoundReport& report) {
     report.is_clone = true;
@@ -132,6 +134,8 @@ Task<Outcome<>> Writer::try_round(const RoundOptions& options, RoundReport& repo
     MOLDAU_CO_TRY(next, co_await collect(options, report));
     if (lists_segments_) MOLDAU_CO_CHECK(co_await find_foreign_segments(options, next, report));
     if (!options.is_still_writer()) co_return Outcome<>();
+    const std::int64_t sequence = co_await advance_sequence(options, next);
+    if (!options.is_still_writer()) co_return Outcome<>();
     const std::optional<DeletedSegmentsByTopic> deleted = options.deleted_segments();
     const GuardedClock::Reading time = options.read_clock();
     const runtime::TimePoint steady_now = session_.shard().now();
@@ -141,6 +145,7 @@ Task<Outcome<>> Writer::try_round(const RoundOptions& options, RoundReport& repo
     next.writer->moved_at = moved_at_;
     next.writer->started_at = started_at_;
     next.writer->renewal_ms = options.renewal_ms;
+    next.writer->sequence = sequence;
     MOLDAU_CO_CHECK(co_await with_store(report, [&] { return read_series(delay_ms, now); }));
     MOLDAU_CO_TRY(clones, judge_other_writers(options, report));
     for (const WriterStamp& clone : clones) {
@@ -167,13 +172,28 @@ Task<Outcome<>> Writer::try_round(const RoundOptions& options, RoundReport& repo
 Task<Outcome<bool>> Writer::begin(const RoundOptions& options, RoundReport& report) {
     MOLDAU_CO_CHECK(co_await with_store(report, [this] { return load_newest(); }));
     const std::optional<WriterStamp> writer = last_->writer;
-    const std::optional<Kinship> kinship = writer ? options.kinship_of(*writer) : Kinship::own;
+    std::optional<Kinship> kinship = writer ? options.kinship_of(*writer) : Kinship::own;
+    if (kinship == Kinship::undecided) {
+        const runtime::TimePoint now = session_.shard().now();
+        undecided_since_ = undecided_since_.value_or(now);
+        if (!options.replaces_others && now - *undecided_since_ < max_wait_for_last_writer) {
+            last_.reset();
+            co_return client::failed(
+                client::FailureKind::other,
+                fmt::format("the newest backup is later than this cluster's metadata, as after a "
+                            "start from a copy of its disks; start broker {}, which has written it",
+                            writer->broker));
+        }
+        kinship = Kinship::other;
+    }
     if (!kinship || (kinship == Kinship::other && !options.replaces_others)) {
         last_.reset();
         if (kinship) co_return found_original(*writer, report);
         co_return client::failed(client::FailureKind::other, "this broker does not reach the controller");
     }
     clone_writers_ = last_->clone_writers;
+    sequence_ = options.read_sequence();
+    loaded_sequence_ = writer ? writer->sequence : 0;
     started_at_ = options.read_clock().earliest;
     const bool has_moved = kinship != Kinship::own && kinship != Kinship::ended;
     moved_at_ = has_moved ? started_at_ : writer ? writer->moved_at : Timestamp(0);
@@ -186,15 +206,32 @@ void Writer::begin_new_history() {
         "All records are backed up again; earlier backups keep theirs for moldau.remote.delete.delay.ms");
     forget_records(*last_);
     other_history_ = std::exchange(last_->forked_at, series_.newest().value() + 1);
-    lists_segments_ = true;
+    lists_segments_ = is_fork_unstored_ = owes_sequence_ = true;
+}
+
+// It is written after the records were read and before their backup, so disks that have the sequence have the records.
+// A failure must not stop the backups: a controller of an earlier release rejects the setting.
+Task<std::int64_t> Writer::advance_sequence(const RoundOptions& options, const Backup& next) {
+    owes_sequence_ = owes_sequence_ || next.topics != last_->topics || next.schemas != last_->schemas ||
+                     next.declaration != last_->declaration;
+    // Until the store has a backup of the new history, the low value is the only evidence of the fork.
+    if (is_fork_unstored_ && !last_name_) co_return sequence_;
+    is_fork_unstored_ = false;
+    const std::int64_t known = options.read_sequence();
+    if (!owes_sequence_ && known >= sequence_) co_return sequence_;
+    const std::int64_t higher = std::max({known, sequence_, loaded_sequence_}) + 1;
+    owes_sequence_ = !co_await options.write_sequence(higher);
+    if (!owes_sequence_) sequence_ = higher;
+    co_return sequence_;
 }
 
 Outcome<std::vector<WriterStamp>> Writer::judge_other_writers(const RoundOptions& options, RoundReport& report) {
     std::vector<WriterStamp> clones;
     for (const auto& [incarnation, writer] : std::exchange(other_writers_, {})) {
         const std::optional<Kinship> kinship = options.kinship_of(writer);
-        if (!kinship) other_writers_.emplace(incarnation, writer);
-        if (!kinship || kinship == Kinship::own) continue;
+        const bool is_judged = kinship && kinship != Kinship::undecided;
+        if (!is_judged) other_writers_.emplace(incarnation, writer);
+        if (!is_judged || kinship == Kinship::own) continue;
         // An ended process may have had one backup under way.
         const bool has_ended = kinship == Kinship::ended || kinship == Kinship::readdressed;
         if (has_ended && late_writers_.insert(incarnation).second) continue;
@@ -345,16 +382,18 @@ Result<> Writer::store_backup(Backup next, const std::optional<DeletedSegmentsBy
             "the store lacks packs that brokers have written. They are written again; if this lasts, give "
             "all brokers the same bucket and prefix, or the same shared mount";
     next.deletions = series_.name_deletions(next, deleted, last_->deletions, now, delay_ms);
+    next.lost_records = series_.find_lost_records(next, now, delay_ms);
     std::string text = write_backup(next);
     if (text.size() > max_backup_bytes) {
         leave_out_largest(next, text.size() - max_backup_bytes);
         text = write_backup(next);
     }
-    // The stamp alone is no reason for another backup.
+    // The stamp alone is no reason for another backup, unless its sequence has risen.
+    const bool has_same_sequence = last_->writer && last_->writer->sequence == next.writer->sequence;
     last_->writer = next.writer;
     const std::int64_t renewal_ms = next.writer->renewal_ms;
     const bool is_recent = last_name_ && (renewal_ms == 0 || now - *last_name_ < renewal_ms);
-    if (is_recent && last_name_ == series_.newest() && next == *last_) return {};
+    if (is_recent && has_same_sequence && last_name_ == series_.newest() && next == *last_) return {};
     last_ = std::move(next);
     last_name_.reset();
     // The clock of the former writer may be ahead.

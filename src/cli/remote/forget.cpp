@@ -92,18 +92,26 @@ runtime::Task<Outcome<>> forget_cluster(const Context& context, const RemoteComm
     std::vector<std::string> losses;
     if (const std::string sign = co_await find_sign_of_life(context, *plan); !sign.empty())
         losses.push_back("that cluster may still run, and would lose its remote segments: " + sign);
+    std::set<TopicId> with_lost_records;
+    for (const backup::LostRecords& lost : plan->lost_records) with_lost_records.insert(lost.id);
     std::vector<std::string> last_copies;
     std::size_t with_deleted_records = 0;
     for (const auto& [id, topic] : plan->topics) {
-        with_deleted_records += topic.has_deleted_records ? 1 : 0;
+        with_deleted_records += topic.has_deleted_records && !with_lost_records.contains(id) ? 1 : 0;
         if (!topic.has_records || !topic.copy.empty()) continue;
         if (!topic.is_deleted) last_copies.push_back(topic.name);
-        if (topic.is_deleted)
+        if (topic.is_deleted && !with_lost_records.contains(id))
             losses.push_back(fmt::format(
                 "topic '{0}' was deleted in that cluster, and these objects are the last copy of its records. To keep "
                 "them, first run 'moldau remote restore --config FILE --topics {0} --backup={1} --execute'",
                 topic.name, *owner));
     }
+    for (const backup::LostRecords& lost : plan->lost_records)
+        losses.push_back(fmt::format(
+            "topic '{0}' may have lost records in that cluster, and these objects are their last copy. To keep them, "
+            "first run 'moldau remote restore --config FILE --topics {0} --as NEW_NAME --backup={1} --execute', and "
+            "wait for the next backup",
+            lost.topic, backup::BackupName{*owner, lost.backup}.text()));
     if (!last_copies.empty())
         losses.push_back(fmt::format("{} records that no other cluster's newest backup has, such as '{}'",
                                      counted(last_copies.size(), "topic has", "topics have"), last_copies.front()));

@@ -64,7 +64,7 @@ Backups::Backups(runtime::Shard& shard, const node::Node& node, Feed& feed, Buck
       bucket_(bucket),
       writes_backups_(interval > runtime::Duration()),
       interval_(writes_backups_ ? interval : watch_interval),
-      client_(shard, node.options(), local, "moldau-backup", cluster_timeout) {
+      client_(shard, node.options(), local, std::string(metadata::backup_client_id), cluster_timeout) {
     scheduler_.spawn(run());
 }
 
@@ -137,6 +137,8 @@ void Backups::take_report(backup::RoundReport report) {
     } else if (!failing_since_) {
         failing_since_ = std::min(shard_.now() - runtime::duration_of_ms(report.overdue_ms), overdue_at_);
         log::warn("the backup to remote storage waits: {}", report.problem);
+    } else if (report.is_clone && !report_.is_clone) {
+        log::warn("the backup to remote storage waits: {}", report.problem);
     }
     if (report.left_out_count > 0 && report_.left_out_count == 0)
         log::warn("the backup has reached its limit of {} MiB, so it is incomplete: {}", backup::max_backup_bytes >> 20,
@@ -172,8 +174,11 @@ Task<backup::RoundReport> Backups::run_round(TopicId owner) {
         .problem = fmt::format(
             "{}, so this one is a clone, and writes and removes nothing in the store. If that "
             "cluster is gone for good, or once this one has a copy of the store for itself, run 'moldau config "
-            "alter --brokers --add {}=false'",
-            original_.empty() ? "another cluster has written backups under the same owner" : original_, key)};
+            "alter --brokers --add {}=false'. Records that only the other cluster has backed up are then deleted "
+            "from this cluster's store after moldau.remote.delete.delay.ms, so restore them first if you need them "
+            "(docs/operating/backup.md)",
+            original_.empty() ? "another cluster has written backups under the same owner" : original_, key),
+        .is_clone = true};
 }
 
 Task<void> Backups::record_owner(TopicId owner) {
@@ -184,15 +189,29 @@ Task<void> Backups::record_owner(TopicId owner) {
     static_cast<void>(co_await client::change_configs(client_.session, cluster, setting, {}, false));
 }
 
+Task<bool> Backups::record_sequence(std::int64_t sequence) {
+    const client::ConfigEntity topic{client::ConfigEntity::Kind::topic, std::string(metadata::remote_metadata_topic)};
+    const client::KeyValues setting{{std::string(metadata::backup_sequence_key), fmt::to_string(sequence)}};
+    const client::Outcome<> done = co_await client::change_configs(client_.session, topic, setting, {}, false);
+    if (!std::exchange(has_sequence_failed_, !done) && !done)
+        log::info("the backups continue without raising {}: {}", metadata::backup_sequence_key, done.error().message);
+    co_return done.has_value();
+}
+
 std::optional<backup::Kinship> Backups::kinship_of(const backup::WriterStamp& writer) const {
     if (node_.lacks_lease(shard_)) return std::nullopt;
-    const metadata::BrokerRegistration* broker = node_.view(shard_).image->brokers.find(writer.broker);
-    if (broker == nullptr) return backup::Kinship::ended;
-    if (broker->incarnation_id == writer.incarnation) return backup::Kinship::own;
+    const metadata::Image& image = *node_.view(shard_).image;
+    const bool is_ahead = writer.sequence > metadata::backup_sequence(image);
+    const metadata::BrokerRegistration* broker = image.brokers.find(writer.broker);
+    if (broker == nullptr) return is_ahead ? backup::Kinship::other : backup::Kinship::ended;
+    if (broker->incarnation_id == writer.incarnation)
+        return is_ahead ? backup::Kinship::undecided : backup::Kinship::own;
     // A broker's epoch is the offset of its registration. In one history a later process has a later one.
-    const bool is_own = broker->epoch.value() > writer.metadata_offset.value();
-    if (address_of(*broker) == writer.address) return is_own ? backup::Kinship::ended : backup::Kinship::replaced;
-    return is_own ? backup::Kinship::readdressed : backup::Kinship::other;
+    const bool is_own = !is_ahead && broker->epoch.value() > writer.metadata_offset.value();
+    if (address_of(*broker) != writer.address) return is_own ? backup::Kinship::readdressed : backup::Kinship::other;
+    if (is_own) return backup::Kinship::ended;
+    // Until the broker has started in a copy of the cluster, its registration has the original's address.
+    return broker->fenced ? backup::Kinship::undecided : backup::Kinship::replaced;
 }
 
 backup::WriterStamp Backups::own_stamp() const {
@@ -251,6 +270,8 @@ backup::RoundOptions Backups::round_options(TopicId owner, bool replaces_others)
             .kinship_of = [this](const backup::WriterStamp& writer) { return kinship_of(writer); },
             .may_be_own = [this](const tiering::SegmentName& segment) { return feed_.may_know(segment); },
             .list_own_copies = [this] { return list_own_copies(); },
+            .read_sequence = [this] { return metadata::backup_sequence(*node_.view(shard_).image); },
+            .write_sequence = [this](std::int64_t sequence) { return record_sequence(sequence); },
             .replaces_others = replaces_others,
             .expects_backups = metadata::has_written_backups(*node_.view(shard_).image, owner),
             .renewal_ms = std::max(interval_ * intervals_per_renewal, shortest_renewal) / std::chrono::milliseconds(1)};

@@ -45,6 +45,8 @@ class Backups {
     bool owes_backups() const;
     /// Sets metadata::backup_owner_key.
     runtime::Task<void> record_owner(TopicId owner);
+    /// Sets metadata::backup_sequence_key. Returns whether it has.
+    runtime::Task<bool> record_sequence(std::int64_t sequence);
     runtime::Task<backup::RoundReport> write_backup(TopicId owner, bool replaces_others);
     /// A round without a backup. Its report has a problem only if this cluster is a clone.
     runtime::Task<backup::RoundReport> watch_for_original(TopicId owner);
@@ -70,7 +72,8 @@ class Backups {
     std::optional<runtime::TimePoint> failing_since_;
     runtime::TimePoint overdue_at_ = runtime::never;  ///< of the round in progress
     bool has_changes_ = false;
-    std::string original_;  ///< names the cluster that this one has found itself a clone of
+    bool has_sequence_failed_ = false;  ///< at the last attempt
+    std::string original_;              ///< names the cluster that this one has found itself a clone of
     background::Scheduler scheduler_{shard_};
 };
 

@@ -1,6 +1,7 @@
 // The disasters and the second thoughts. After each, the cluster in use must have exactly what its tenant has written.
 
 #include <ranges>
+#include <set>
 
 #include <moldau/base/log.h>
 #include <moldau/metadata/tiered_topics.h>
@@ -104,6 +105,12 @@ class Survivor {
             options.backup = run.plan->name.text();
             run = co_await tenant.restore(options);
         }
+        if (run.plan && run.failure().contains("may have lost records")) {
+            grounds_.expect(owners_with_old_disks_.contains(run.plan->name.owner), "a restore asks without a reason");
+            grounds_.simulation.count("restore: the later history is chosen");
+            options.backup = run.plan->name.text();
+            run = co_await tenant.restore(options);
+        }
         if (run.outcome && !*run.outcome && run.outcome->error().code != client::FailureKind::invalid)
             run = co_await tenant.restore(options);
         grounds_.expect(run.failure().empty(), "the restore fails: " + run.failure());
@@ -197,6 +204,7 @@ class Survivor {
         });
         co_await main_->settle();
         main_->holdings = copied;
+        owners_with_old_disks_.insert(main_->owner());
         for (std::uint64_t count = random_.between(1, 3); count > 0; --count) co_await work(*main_);
         if (random_.coin()) co_await undo_deletion();
     }
@@ -284,11 +292,28 @@ class Survivor {
         co_await fresh.set_schema("intruder-value", std::nullopt);
     }
 
+    /// The copy lacks the last records of the lost cluster, but none of its topics or brokers.
+    Task<> start_old_copy(const Volumes& volumes) {
+        begin_step("start an old copy of the lost cluster");
+        Tenant& copy = *co_await open_site(&volumes);
+        for (int round = 0; round < 100 && !is_marked_as_clone(copy); ++round) co_await copy.sleep(200ms);
+        grounds_.expect(is_marked_as_clone(copy), "an old copy takes over the backups");
+        co_await halt(copy);
+    }
+
     Task<> lose_cluster() {
         begin_step("lose the cluster");
+        std::optional<Volumes> snapshot;
+        if (clone_random_.chance(200)) {
+            // An earlier copy would write its backups under an owner of its own.
+            while (main_->owner() == TopicId()) co_await main_->sleep(100ms);
+            co_await main_->act([&] { snapshot = main_->site().copy_volumes(); });
+            co_await work(*main_);
+        }
         co_await main_->await_backup();
         const RestoreOptions options{.backup = main_->owner().to_string()};
         co_await halt(*main_);
+        if (snapshot) co_await start_old_copy(*snapshot);
         if (random_.chance(400)) co_await lose_during_restore(options);
         Tenant& fresh = *co_await open_site();
         if (random_.chance(300)) co_await meet_taken_id(fresh, options);
@@ -321,6 +346,7 @@ class Survivor {
     SimRandom random_ = grounds_.simulation.split("operator");
     SimRandom clone_random_ = grounds_.simulation.split("clones");
     std::vector<std::unique_ptr<Tenant>> tenants_;
+    std::set<TopicId> owners_with_old_disks_;
     Tenant* main_ = nullptr;    ///< of the cluster in use
     std::int32_t last_id_ = 0;  ///< of topics and their schemas
 };

@@ -58,10 +58,12 @@ TEST(Backup, OptionalMembersAreWrittenAndReadAgain) {
     backup.left_out = {"the schema"};
     backup.left_out_count = 7;
     backup.writer = {NodeId(1), Uuid::from_halves(3, 4), Offset(9), "host:9092", Timestamp(5), Timestamp(6)};
+    backup.writer->sequence = 77;
     backup.forked_at = Timestamp(900);
     backup.own_copies = OwnCopies{.is_complete = false};
     backup.own_copies->copiers.add_process(Uuid::from_halves(7, 8));
     backup.clone_writers = {Uuid::from_halves(9, 10)};
+    backup.lost_records = {{"t", topic.id, Timestamp(700)}, {"t", topic.id, Timestamp(800)}};
     EXPECT_TRUE(parse_backup(write_backup(backup)).value() == backup);
 }
 

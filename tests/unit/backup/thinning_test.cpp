@@ -21,6 +21,8 @@ class ThinningTest : public testing::Test {
             backup.topics["t"] = {thinned_topic,
                                   true,
                                   {{0, {Offset(start_), Offset(start_), no_leader_epoch, {extent}, 0, is_lagging_}}}};
+        if (has_topic_) backup.topics.at("t").partitions.at(0).truncations = truncations_;
+        backup.forked_at = forked_at_;
         if (!holds_records_) backup.topics.at("t").partitions.at(0).extents.clear();
         return backup;
     }
@@ -32,12 +34,19 @@ class ThinningTest : public testing::Test {
             while (const auto time = series_.next_to_read(now, delay_ms_)) series_.add(*time, &stored_.at(*time));
             const Backup& backup = stored_[now] = next_backup();
             deletions_ = series_.find_deletions(backup, now, delay_ms_);
+            lost_ = series_.find_lost_records(backup, now, delay_ms_);
             series_.add(now, &backup);
             for (const Timestamp time : series_.thin(now, delay_ms_)) stored_.erase(time);
             const std::set<PackName> needed = series_.needed_packs(now, delay_ms_).value();
             for (const PackName& pack : needed) ASSERT_TRUE(pack.time == now || packs_.contains(pack));
             packs_ = needed;
         }
+    }
+
+    static std::set<LostRecords> lost_after(std::initializer_list<std::int64_t> minutes) {
+        std::set<LostRecords> lost;
+        for (const std::int64_t minute : minutes) lost.insert({"t", thinned_topic, time_of(minute)});
+        return lost;
     }
 
     bool is_restorable(std::int64_t minute) const {
@@ -48,6 +57,9 @@ class ThinningTest : public testing::Test {
     std::map<Timestamp, Backup> stored_;
     std::set<PackName> packs_;
     std::map<TopicId, Deletion> deletions_;
+    std::set<LostRecords> lost_;
+    std::int32_t truncations_ = 0;
+    Timestamp forked_at_ = no_timestamp;
     std::int64_t delay_ms_ = day_ms;
     std::int64_t minute_ = 0;
     std::int64_t start_ = 0;
@@ -57,6 +69,87 @@ class ThinningTest : public testing::Test {
     bool holds_records_ = true;
     bool is_lagging_ = false;
 };
+
+TEST_F(ThinningTest, LostRecordsAreNamedForAsLongAsTheirBackupIsRestorable) {
+    run(100);
+    EXPECT_TRUE(lost_.empty());
+    truncations_ = 1;
+    run(minutes_of_day);
+    EXPECT_TRUE(lost_ == lost_after({99}));
+    for (std::int64_t more = 0; more < minutes_of_day / 5; ++more) {
+        ASSERT_EQ(!lost_.empty(), is_restorable(99));
+        run(1);
+    }
+    EXPECT_TRUE(lost_.empty());
+}
+
+TEST_F(ThinningTest, LostRecordsAreNoLongerNamedOnceTheyAreRestored) {
+    run(100);
+    truncations_ = 1;
+    for (const std::int64_t minute : {98, 99}) {
+        Backup next = next_backup();
+        next.topics["again"] = {.id = Uuid::from_halves(3, 4),
+                                .origin = BackupName{Uuid::from_halves(5, 6), time_of(minute)}.text(),
+                                .source_id = thinned_topic};
+        EXPECT_EQ(series_.find_lost_records(next, time_of(minute_), delay_ms_).empty(), minute == 99);
+    }
+}
+
+TEST_F(ThinningTest, EachLossNamesItsOwnBackup) {
+    for (truncations_ = 0; truncations_ < 3; ++truncations_) run(100);
+    EXPECT_TRUE(lost_ == lost_after({99, 199}));
+}
+
+TEST_F(ThinningTest, LossNamesTheLastCompleteBackupWithTheSameRecords) {
+    run(100);
+    Backup offline = stored_.at(time_of(99));
+    offline.topics.at("t").partitions.at(0).is_lagging = true;
+    series_.add(time_of(99) + 1, &offline);
+    truncations_ = 1;
+    run(600);
+    EXPECT_TRUE(lost_ == lost_after({99}));
+}
+
+TEST_F(ThinningTest, ForkLosesNothingOfAPartitionThatStillEndsWithTheSameBatch) {
+    Backup backup = next_backup();
+    std::optional<LastBatch>& last_batch = backup.topics.at("t").partitions.at(0).last_batch;
+    last_batch = {Offset(1), 5};
+    series_.add(time_of(0), &backup);
+    backup.forked_at = time_of(0) + 1;
+    EXPECT_TRUE(series_.find_lost_records(backup, time_of(1), delay_ms_).empty());
+    last_batch = {Offset(1), 6};
+    EXPECT_TRUE(series_.find_lost_records(backup, time_of(1), delay_ms_) == lost_after({0}));
+}
+
+TEST_F(ThinningTest, BackupOfACloneIsNoSignOfALoss) {
+    run(100);
+    Backup of_clone = stored_.at(time_of(99));
+    of_clone.forked_at = time_of(99) + 1;
+    of_clone.writer = {NodeId(1), Uuid::from_halves(7, 8)};
+    series_.add(time_of(99) + 1, &of_clone);
+    Backup next = next_backup();
+    EXPECT_FALSE(series_.find_lost_records(next, time_of(minute_), delay_ms_).empty());
+    next.clone_writers = {of_clone.writer->incarnation};
+    EXPECT_TRUE(series_.find_lost_records(next, time_of(minute_), delay_ms_).empty());
+}
+
+TEST_F(ThinningTest, TopicThatOldDisksLackIsLost) {
+    run(100);
+    forked_at_ = time_of(99) + 1;
+    has_topic_ = false;
+    run(600);
+    EXPECT_TRUE(lost_ == lost_after({99}));
+}
+
+TEST_F(ThinningTest, TrimmedOrDeletedTopicIsNotLost) {
+    run(100);
+    start_ = 50;
+    run(1);
+    EXPECT_TRUE(lost_.empty());
+    has_topic_ = false;
+    run(1);
+    EXPECT_TRUE(lost_.empty());
+}
 
 TEST_F(ThinningTest, RegularRetentionLeavesFewBackupsWithGapsInProportionToTheirAge) {
     retention_minutes_ = 600;
