@@ -3,7 +3,6 @@
 
 #include <fmt/ranges.h>
 
-#include <moldau/base/number.h>
 #include <moldau/config/config_def.h>
 #include <moldau/metadata/tiered_topics.h>
 #include <moldau/metadata/topic_name.h>
@@ -33,7 +32,7 @@ ConfigResource catalogue_resource() {
 
 std::int64_t backup_sequence(const Image& image) {
     const std::string* value = image.find_config(catalogue_resource(), backup_sequence_key);
-    return value == nullptr ? 0 : parse_number<std::int64_t>(*value).value_or(0);
+    return value == nullptr ? 0 : parse_integer(*value);
 }
 
 bool have_settings_changed(const Image& before, const Image& after) {
@@ -42,7 +41,7 @@ bool have_settings_changed(const Image& before, const Image& after) {
         configs.erase(catalogue_resource());
         return configs;
     };
-    return before.configs != after.configs && without_catalogue(before) != without_catalogue(after);
+    return without_catalogue(before) != without_catalogue(after);
 }
 
 bool has_written_backups(const Image& image, TopicId owner) {

@@ -187,11 +187,23 @@ class PersistentMap {
     }
     void clear() { root_ = nullptr; }
 
-    friend bool operator==(const PersistentMap& a, const PersistentMap& b) {
-        return a.root_ == b.root_ || (a.size() == b.size() && std::equal(a.begin(), a.end(), b.begin()));
-    }
+    /// Skips the nodes that both share, so a map and its changed copy are compared in O(log n) for each change.
+    friend bool operator==(const PersistentMap& a, const PersistentMap& b) { return have_same_items(a.root_, b.root_); }
 
  private:
+    static bool have_same_items(const NodePtr& a, const NodePtr& b) {
+        if (a == b) return true;
+        if (size_of(a) != size_of(b)) return false;
+        if (size_of(a->left) == size_of(b->left))
+            return *a->item == *b->item && have_same_items(a->left, b->left) && have_same_items(a->right, b->right);
+        // The trees have different shapes.
+        Iterator of_a;
+        Iterator of_b;
+        of_a.descend(a.get());
+        of_b.descend(b.get());
+        return std::equal(of_a, Iterator(), of_b);
+    }
+
     static std::size_t size_of(const NodePtr& node) { return node == nullptr ? 0 : node->size; }
     static int height_of(const NodePtr& node) { return node == nullptr ? 0 : node->height; }
 

@@ -1,3 +1,4 @@
+#include <array>
 #include <map>
 #include <random>
 
@@ -64,6 +65,40 @@ TEST(PersistentMap, erases_few_or_many_by_a_predicate) {
         EXPECT_EQ(map.size(), expected.size());
         EXPECT_EQ(copy.size(), 1000U);
     }
+}
+
+TEST(PersistentMap, equality_ignores_the_shape_of_the_tree) {
+    std::mt19937 random(11);
+    std::array<PersistentMap<int, int>, 2> maps;
+    int equal_count = 0;
+    for (int step = 0; step < 20000; ++step) {
+        if (step % 20 == 0) maps[1] = maps[0];
+        PersistentMap<int, int>& map = maps.at(random() % 2);
+        const int key = static_cast<int>(random() % 8);
+        if (random() % 3 == 0) {
+            map.erase(key);
+        } else {
+            map.set(key, random() % 8 == 0 ? 1 : 0);
+        }
+        ASSERT_EQ(maps[0] == maps[1], contents(maps[0]) == contents(maps[1]));
+        equal_count += maps[0] == maps[1] ? 1 : 0;
+    }
+    EXPECT_GT(equal_count, 1000);
+}
+
+struct CountedValue {
+    int* comparisons;
+    bool operator==(const CountedValue& /*other*/) const { return ++*comparisons > 0; }
+};
+
+TEST(PersistentMap, equality_skips_shared_nodes) {
+    int comparisons = 0;
+    PersistentMap<int, CountedValue> map;
+    for (int key = 0; key < 10000; ++key) map.set(key, {&comparisons});
+    auto copy = map;
+    copy.set(7777, {&comparisons});
+    EXPECT_TRUE(map == copy);
+    EXPECT_LT(comparisons, 20);
 }
 
 struct ParityMarks {
