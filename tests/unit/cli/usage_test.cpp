@@ -1,4 +1,4 @@
-// What the help says, and how a wrong command line is explained.
+// Tests the help texts, and the error messages for a wrong command line.
 
 #include <gtest/gtest.h>
 
