@@ -3,15 +3,18 @@
 #include <fmt/format.h>
 
 #include <moldau/backup/forgetting.h>
+#include <moldau/metadata/topic_name.h>
 
 namespace moldau::backup {
 namespace {
+
+using Schemas = std::vector<Backup::SchemaRecord>;
 
 struct StoredRange {
     Offset start;
     Offset end;                             ///< exclusive
     std::int32_t truncations = 0;           ///< as in PartitionBackup
-    std::optional<LastBatch> last_batch{};  ///< likewise
+    std::optional<LastBatch> last_batch{};  ///< PartitionBackup::final_batch()
 };
 
 /// A topic in the newest backup of its cluster.
@@ -28,7 +31,8 @@ std::map<TopicId, StoredTopic> list_stored_topics(const BackupName& name, const 
         StoredTopic& stored = topics[topic.id] = {name, topic.origin, topic.source_id};
         for (const auto& [index, partition] : topic.partitions)
             if (partition.end() > partition.start)
-                stored.ranges[index] = {partition.start, partition.end(), partition.truncations, partition.last_batch};
+                stored.ranges[index] = {partition.start, partition.end(), partition.truncations,
+                                        partition.final_batch()};
     }
     return topics;
 }
@@ -49,6 +53,14 @@ bool has_gone_back(const StoredTopic& earlier, const StoredTopic& later) {
         const std::optional<LastBatch>& last = each.second.last_batch;
         return !last || last->end != each.second.end || last != range->second.last_batch;
     });
+}
+
+/// Returns whether `copy` has each schema of `original` under its id and in its subjects.
+bool has_all_schemas(const Schemas& copy, const Schemas& original) {
+    const registry::Merge merge = registry::merge_schemas(copy, original, {[](std::string_view) { return true; }});
+    return merge.records.empty() && std::ranges::all_of(merge.ids, [](const auto& each) {
+               return each.fate == registry::MergedId::Fate::present;
+           });
 }
 
 class ForgettingPlanner {
@@ -73,6 +85,7 @@ class ForgettingPlanner {
                                                      "remote list --config FILE --backups'",
                                                      store_.objects->name(), owner_, store_.prefix));
         find_copies();
+        MOLDAU_CHECK(find_last_schemas());
         return std::move(plan_);
     }
 
@@ -90,7 +103,17 @@ class ForgettingPlanner {
         for (const auto& [id, topic] : topics) deleted_.erase(id);
         own_ = std::move(topics);
         deletions_ = backup->deletions;
-        plan_.lost_records = backup->lost_records;
+        plan_.lost_records.clear();
+        const auto registry = backup->topics.find(std::string(metadata::registry_topic));
+        if (registry != backup->topics.end()) last_with_registry_[registry->second.id] = name.time;
+        schema_backups_.clear();
+        for (const LostRecords& lost : backup->lost_records) {
+            if (lost.topic == metadata::registry_topic) {
+                schema_backups_.insert(lost.backup);
+            } else {
+                plan_.lost_records.insert(lost);
+            }
+        }
         return {};
     }
 
@@ -101,6 +124,7 @@ class ForgettingPlanner {
         for (const auto& [id, deletion] : backup.deletions) kept_.insert(id);
         MOLDAU_TRY(objects, list_own_objects(store_, name.owner));
         if (find_expired(backup, objects.packs, segments).empty()) others_.merge(list_stored_topics(name, backup));
+        other_schemas_.push_back(std::move(backup.schemas));
         return {};
     }
 
@@ -165,11 +189,27 @@ class ForgettingPlanner {
     /// A restored topic and its source have the same records only as far as the backup of that restore had them.
     bool has_restored_all(const StoredTopic& restored, const StoredTopic& topic) {
         const StoredTopic* source = find_source(restored);
-        if (source == nullptr || !has_all_of(*source, topic)) return false;
-        // A restored topic counts its own truncations, from 0.
-        if (&restored == &topic)
-            return std::ranges::all_of(topic.ranges, [](const auto& each) { return each.second.truncations == 0; });
-        return !has_gone_back(*source, topic);
+        return source != nullptr && has_all_of(*source, topic) && !has_gone_back(*source, topic);
+    }
+
+    /// Returns whether a restored topic has no other records than the backup of its restore.
+    bool has_only_restored_records(const StoredTopic& topic) {
+        const StoredTopic* source = find_source(topic);
+        return source != nullptr && has_all_of(*source, topic) &&
+               std::ranges::all_of(topic.ranges, [](const auto& each) { return each.second.truncations == 0; });
+    }
+
+    Result<> find_last_schemas() {
+        for (const auto& [id, time] : last_with_registry_) schema_backups_.insert(time);
+        for (const Timestamp time : schema_backups_) {
+            const BackupName name{owner_, time};
+            const Result<Backup> backup = read_backup(store_, name);
+            if (!backup && !is_of_one_object(backup.error())) return std::unexpected(backup.error());
+            if (!backup) continue;
+            const auto is_copy = [&backup](const Schemas& each) { return has_all_schemas(each, backup->schemas); };
+            if (std::ranges::none_of(other_schemas_, is_copy)) plan_.last_schemas.push_back(name);
+        }
+        return {};
     }
 
     void find_copies() {
@@ -180,7 +220,7 @@ class ForgettingPlanner {
             entry.has_records = !topic.ranges.empty();
             std::vector<const StoredTopic*> related;
             if (others_.contains(id)) related.push_back(&others_.at(id));
-            if (others_.contains(topic.source_id) && has_restored_all(topic, topic))
+            if (others_.contains(topic.source_id) && has_only_restored_records(topic))
                 related.push_back(&others_.at(topic.source_id));
             for (auto [each, end] = by_source.equal_range(id); each != end; ++each)
                 if (has_restored_all(*each->second, topic)) related.push_back(each->second);
@@ -207,6 +247,10 @@ class ForgettingPlanner {
     std::map<TopicId, Deletion> deletions_;   ///< of the newest backup
     std::map<TopicId, StoredTopic> others_;
     std::map<std::string, std::map<TopicId, StoredTopic>> origins_;  ///< the topics of backups, by their names
+    std::map<TopicId, Timestamp> last_with_registry_;  ///< by the id of `_schemas`, which may have been deleted
+    std::set<Timestamp> schema_backups_;               ///< whose schemas no later backup of this cluster may have
+    /// Of the other clusters. The first list is empty, so that a backup without schemas needs no other cluster.
+    std::vector<Schemas> other_schemas_{Schemas()};
     Forgetting plan_;
 };
 

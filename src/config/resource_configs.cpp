@@ -102,7 +102,7 @@ constexpr auto topic_config_rows = std::to_array<ConfigDef>({
     {"moldau.remote.backup.records", boolean, "false", any, medium, cluster_wide, works,
      "Whether the backups in remote storage also hold the records that are not in remote segments, such as those of "
      "topics without tiered storage."},
-    {"moldau.remote.backup.sequence", long_integer, nullptr, between(0, 1LL << 52), low, cluster_wide, works,
+    {"moldau.remote.backup.sequence", long_integer, nullptr, at_least(0), low, cluster_wide, works,
      "Rises with each backup of new records, so that an old copy of the disks is recognised. Set by the cluster on "
      "__remote_log_metadata.",
      internal},

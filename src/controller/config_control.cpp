@@ -7,7 +7,6 @@
 #include <fmt/ranges.h>
 
 #include <moldau/base/assert.h>
-#include <moldau/base/number.h>
 #include <moldau/metadata/enforced_settings.h>
 #include <moldau/metadata/image_builder.h>
 #include <moldau/metadata/mirrors.h>
@@ -193,10 +192,6 @@ ApiError alter(const metadata::Image& image, const metadata::ConfigView& config,
         const auto operation = static_cast<ConfigOperation>(from.config_operation);
         if (!from.value && operation != ConfigOperation::remove) return null_value(from.name);
         changes.push_back({from.name.str(), operation, from.value ? from.value->str() : ""});
-        // The late request of a former writer must not make the cluster look like an old copy of itself.
-        if (from.name.view() == metadata::backup_sequence_key && operation == ConfigOperation::set)
-            if (const auto value = parse_number<std::int64_t>(changes.back().value))
-                changes.back().value = fmt::to_string(std::max(*value, metadata::backup_sequence(image)));
     }
     const ConfigResource changed{static_cast<ResourceType>(resource.resource_type), resource.resource_name.str()};
     if (changed.type == ResourceType::topic && image.find_topic(std::string_view(changed.name)) != nullptr &&

@@ -17,8 +17,9 @@ if(MOLDAU_SANITIZE STREQUAL "address")
 endif()
 # With one shard no request hops between threads. `./dev test all` runs the data path so, too.
 set(data_path allocations compaction counts cut fetch_session hostile kcat kill memory produce share split sync tls transactions)
-# These take long, and start first. `./dev soak asan` runs all but second_thoughts and backup_upkeep under the address sanitizer.
-set(long_tests mirror_drill tiering store_access hung_share backup restore deletion undo second_thoughts backup_upkeep sign_on_recipes apply_strimzi)
+# These take long, and start first. `./dev soak asan` runs all but second_thoughts, old_disks, clones and backup_upkeep
+# under the address sanitizer.
+set(long_tests mirror_drill tiering store_access hung_share backup restore deletion undo second_thoughts old_disks clones backup_upkeep sign_on_recipes apply_strimzi)
 
 set(timeout 600)
 if(MOLDAU_SANITIZE)

@@ -23,7 +23,8 @@ struct Forgetting {
     std::string cluster_id{};
     std::string address{};  ///< of the broker that wrote that backup; may be empty
     std::map<TopicId, Topic> topics{};
-    std::set<LostRecords> lost_records{};  ///< that no other cluster has restored
+    std::set<LostRecords> lost_records{};    ///< that no other cluster has restored
+    std::vector<BackupName> last_schemas{};  ///< the backups with schemas that no other cluster's newest backup has
     std::uint64_t size_bytes = 0;
     /// In the order of their removal. Backups come last, because only they say which segments are the cluster's.
     std::vector<std::string> record_keys{};

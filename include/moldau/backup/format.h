@@ -53,6 +53,10 @@ struct PartitionBackup {
     std::optional<LastBatch> last_batch{};            ///< counts only while the extents end with it
 
     Offset end() const { return extents.empty() ? copied_end : extents.back().end; }
+    /// Returns `last_batch` if the records end with it.
+    std::optional<LastBatch> final_batch() const {
+        return last_batch && last_batch->end == end() ? last_batch : std::nullopt;
+    }
     bool operator==(const PartitionBackup&) const = default;
 };
 

@@ -37,6 +37,7 @@ class BackupSeries {
     /// Returns the packs of the protected backups; `nullopt` if one of them cannot be read.
     std::optional<std::set<PackName>> needed_packs(Timestamp now, std::int64_t delay_ms) const;
     /// Returns the topics that have records in the extents of protected backups which `next` lacks.
+    /// Requires: `next` has its `lost_records`.
     std::map<TopicId, Deletion> find_deletions(const Backup& next, Timestamp now, std::int64_t delay_ms) const;
     /// Returns the deletions that `next` names, of extents and of segments. `segments`: `nullopt` while they are not
     /// known. `earlier`: the deletions of the last backup.
@@ -44,8 +45,8 @@ class BackupSeries {
                                                const std::optional<DeletedSegmentsByTopic>& segments,
                                                const std::map<TopicId, Deletion>& earlier, Timestamp now,
                                                std::int64_t delay_ms) const;
-    /// Returns the protected backups after which a topic may have lost records, except those from which `next` has a
-    /// restoration of that topic.
+    /// Returns the protected backups after which a topic may have lost records, or the registry schemas. Leaves out a
+    /// topic that was restored from that backup, as long as `next` has all its restored records.
     std::set<LostRecords> find_lost_records(const Backup& next, Timestamp now, std::int64_t delay_ms) const;
 
     std::optional<Timestamp> newest() const;
@@ -60,11 +61,17 @@ class BackupSeries {
         std::int32_t truncations = 0;
         bool has_extents = false;
         bool has_segments = false;
-        std::optional<LastBatch> last_batch{};  ///< only if the records end with it
+        std::optional<LastBatch> last_batch{};  ///< PartitionBackup::final_batch()
     };
     struct TopicSpans {
         std::string name;
         std::map<std::int32_t, Span> partitions{};
+    };
+    /// The checksums of a record of `_schemas`.
+    struct SchemaDigest {
+        std::uint32_t key = 0;
+        std::uint32_t value = 0;  ///< 0 for a tombstone
+        auto operator<=>(const SchemaDigest&) const = default;
     };
     struct Summary {
         bool is_readable = false;
@@ -74,9 +81,13 @@ class BackupSeries {
         std::map<TopicId, TopicSpans> topics{};
         Timestamp forked_at = no_timestamp;
         Uuid writer{};  ///< its incarnation
+        TopicId schemas_topic{};
+        std::vector<SchemaDigest> schemas{};  ///< sorted
 
         /// Returns an empty span for an unknown partition.
         Span span_of(TopicId topic, std::int32_t index) const;
+        /// Returns whether `topic` has all offsets of `source`.
+        bool covers(TopicId topic, const TopicSpans& source) const;
     };
     using Entries = std::map<Timestamp, std::optional<Summary>>;  ///< `nullopt`: not read
 
@@ -87,6 +98,8 @@ class BackupSeries {
     /// `present`: the newest one.
     static bool has_lost(TopicId topic, const Entries::value_type& before, const Summary& after,
                          const Summary& present);
+    /// Returns true if `before` has a schema that its successor `after` and `present` lack, and nobody has deleted it.
+    static bool has_lost_schemas(const Summary& before, const Summary& after, const Summary& present);
     /// Returns the newest complete backup from `first` to `last` that has the same records of the topic as `last`;
     /// `last` if there is none.
     static Timestamp prefer_complete(TopicId topic, Entries::const_iterator first, Entries::const_iterator last);

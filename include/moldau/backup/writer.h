@@ -103,7 +103,7 @@ class Writer {
     /// Takes the newest backup as the one to continue. Returns whether it is of another history.
     runtime::Task<client::Outcome<bool>> begin(const RoundOptions& options, RoundReport& report);
     void begin_new_history();
-    /// Returns the sequence for the stamp of `next`, once the metadata has it.
+    /// Raises the sequence in the metadata if `next` needs that. Returns the one for its stamp.
     runtime::Task<std::int64_t> advance_sequence(const RoundOptions& options, const Backup& next);
     /// Fails if a backup of another history has appeared, and this cluster is the clone. Returns the writers of
     /// the clones of this cluster that have written one.
@@ -151,7 +151,7 @@ class Writer {
     bool expects_backups_ = false;      ///< as in the options of the current round
     bool has_completed_ = false;        ///< a round has ended without a problem
     bool owes_sequence_ = false;        ///< the cluster has changed since the sequence was raised
-    bool is_fork_unstored_ = false;     ///< a new history has begun, and may have no backup yet
+    bool is_fork_unstored_ = false;     ///< a new history has begun, and has no backup yet
     bool has_compared_ = false;         ///< the leaders have compared their logs with the loaded extents
     bool lists_segments_ = false;       ///< the store may have segments of another history that no backup names
 };

@@ -13,9 +13,6 @@
 namespace moldau::backup {
 namespace {
 
-/// Keeps the successor of a damaged value within the range of its setting.
-constexpr std::int64_t max_sequence = 1LL << 51;
-
 constexpr std::int64_t backup_version = 2;
 
 using PackIndexes = std::map<PackName, std::size_t>;
@@ -354,8 +351,7 @@ Result<> read_circumstances(const boost::json::value& root, Backup& backup) {
         backup.writer->moved_at = Timestamp(integer_member(*writer, "moved_at").value_or(0));
         backup.writer->started_at = Timestamp(integer_member(*writer, "started_at").value_or(0));
         backup.writer->renewal_ms = integer_member(*writer, "renewal_ms").value_or(0);
-        backup.writer->sequence =
-            std::clamp<std::int64_t>(integer_member(*writer, "sequence").value_or(0), 0, max_sequence);
+        backup.writer->sequence = integer_member(*writer, "sequence").value_or(0);
     }
     backup.forked_at = Timestamp(integer_member(root, "forked_at").value_or(no_timestamp.value()));
     if (find_member(root, "copiers") != nullptr) {

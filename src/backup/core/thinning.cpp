@@ -3,6 +3,7 @@
 
 #include <moldau/backup/thinning.h>
 #include <moldau/base/crc32c.h>
+#include <moldau/metadata/topic_name.h>
 
 namespace moldau::backup {
 namespace {
@@ -20,18 +21,27 @@ BackupSeries::Span BackupSeries::Summary::span_of(TopicId topic, std::int32_t in
                                                                              : Span();
 }
 
+bool BackupSeries::Summary::covers(TopicId topic, const TopicSpans& source) const {
+    return std::ranges::all_of(source.partitions, [&](const auto& each) {
+        const auto& [index, wanted] = each;
+        const Span span = span_of(topic, index);
+        return wanted.end <= wanted.start || (span.start <= wanted.start && span.end >= wanted.end);
+    });
+}
+
 BackupSeries::Summary BackupSeries::summary_of(const Backup& backup) {
     Summary summary{true, backup.is_complete(), crc32c(bytes_of(backup.declaration))};
     for (const auto& [name, size_bytes] : backup.packs) summary.packs.insert(name);
     for (const auto& [name, topic] : backup.topics)
         for (const auto& [index, each] : topic.partitions)
             summary.topics.try_emplace(topic.id, name).first->second.partitions[index] = {
-                each.start,
-                each.end(),
-                each.truncations,
-                !each.extents.empty(),
-                each.copied_end > each.start,
-                each.last_batch && each.last_batch->end == each.end() ? each.last_batch : std::nullopt};
+                each.start,        each.end(), each.truncations, !each.extents.empty(), each.copied_end > each.start,
+                each.final_batch()};
+    const auto registry = backup.topics.find(std::string(metadata::registry_topic));
+    if (registry != backup.topics.end()) summary.schemas_topic = registry->second.id;
+    for (const auto& [key, value] : backup.schemas)
+        summary.schemas.push_back({crc32c(bytes_of(key)), value ? crc32c(bytes_of(*value)) : 0});
+    std::ranges::sort(summary.schemas);
     summary.forked_at = backup.forked_at;
     if (backup.writer) summary.writer = backup.writer->incarnation;
     return summary;
@@ -82,6 +92,7 @@ std::optional<Timestamp> BackupSeries::next_to_read(Timestamp now, std::int64_t 
 
 bool BackupSeries::precedes_loss(const Summary& before, const Summary& middle, const Summary& after) {
     if (middle.declaration_crc != after.declaration_crc || (middle.is_complete && !after.is_complete)) return true;
+    if (middle.schemas_topic != after.schemas_topic || has_lost_schemas(middle, after, after)) return true;
     for (const auto& [id, topic] : middle.topics) {
         if (!after.topics.contains(id)) return true;
         for (const auto& [index, span] : topic.partitions) {
@@ -133,15 +144,18 @@ std::map<TopicId, Deletion> BackupSeries::find_deletions(const Backup& next, Tim
     std::map<TopicId, Deletion> deletions;
     if (delay_ms == 0) return deletions;
     const Summary present = summary_of(next);
+    std::set<TopicId> lost;
+    for (const LostRecords& each : next.lost_records) lost.insert(each.id);
     for (auto each = first_recent(now, delay_ms); each != entries_.end(); ++each) {
         const Timestamp superseded_at = std::next(each) == entries_.end() ? now : std::next(each)->first;
         const Timestamp until = superseded_at + std::min(delay_ms, INT64_MAX - superseded_at.value());
         for (const auto& [id, topic] : each->second.value().topics) {
             const bool is_gone = !present.topics.contains(id);
-            const auto has_deleted = [&present, is_gone, topic_id = id](const auto& partition) {
+            const auto has_deleted = [&, topic_id = id](const auto& partition) {
                 const Span span = present.span_of(topic_id, partition.first);
-                const bool has_other_records = span.truncations != partition.second.truncations &&
-                                               (!span.last_batch || span.last_batch != partition.second.last_batch);
+                // A fork counts as a truncation of each partition, also of one that has lost nothing.
+                const bool has_other_records =
+                    span.truncations != partition.second.truncations && lost.contains(topic_id);
                 return partition.second.has_extents &&
                        (is_gone || span.start > partition.second.start || has_other_records);
             };
@@ -166,6 +180,17 @@ bool BackupSeries::has_lost(TopicId topic, const Entries::value_type& before, co
     });
 }
 
+// Within one history a record may change, and a deletion leaves a tombstone unless the whole topic is deleted.
+bool BackupSeries::has_lost_schemas(const Summary& before, const Summary& after, const Summary& present) {
+    const bool has_forked = after.forked_at > before.forked_at;
+    if (!has_forked && after.schemas_topic != before.schemas_topic) return false;
+    return std::ranges::any_of(before.schemas, [&](const SchemaDigest& each) {
+        const bool is_kept = has_forked ? std::ranges::binary_search(after.schemas, each)
+                                        : std::ranges::binary_search(after.schemas, each.key, {}, &SchemaDigest::key);
+        return each.value != 0 && !is_kept && !std::ranges::binary_search(present.schemas, each);
+    });
+}
+
 // A partition is often offline before it loses records, and the backups of that time count as incomplete.
 Timestamp BackupSeries::prefer_complete(TopicId topic, Entries::const_iterator first, Entries::const_iterator last) {
     const auto has_same_records = [&](const Summary& earlier) {
@@ -184,11 +209,17 @@ Timestamp BackupSeries::prefer_complete(TopicId topic, Entries::const_iterator f
 std::set<LostRecords> BackupSeries::find_lost_records(const Backup& next, Timestamp now, std::int64_t delay_ms) const {
     std::set<LostRecords> lost;
     if (delay_ms == 0) return lost;
-    std::set<std::pair<TopicId, Timestamp>> restored;
+    std::multimap<std::pair<TopicId, Timestamp>, TopicId> restorations;  // by their source and its backup
     for (const auto& [name, topic] : next.topics)
         if (const std::optional<BackupName> origin = BackupName::parse(topic.origin))
-            restored.emplace(topic.source_id, origin->time);
+            restorations.emplace(std::pair(topic.source_id, origin->time), topic.id);
     const Summary present = summary_of(next);
+    const auto is_restored = [&](TopicId id, Timestamp time) {
+        const auto [begin, end] = restorations.equal_range({id, time});
+        return std::any_of(begin, end, [&](const auto& each) {
+            return present.covers(each.second, entries_.at(time).value().topics.at(id));
+        });
+    };
     const auto first = first_recent(now, delay_ms);
     const auto is_own = [&next](const Entries::value_type& each) {
         return each.second.value().is_readable && !next.clone_writers.contains(each.second.value().writer);
@@ -197,12 +228,14 @@ std::set<LostRecords> BackupSeries::find_lost_records(const Backup& next, Timest
         if (!is_own(*each)) continue;
         const auto successor = std::find_if(std::next(each), entries_.end(), is_own);
         const Summary& after = successor == entries_.end() ? present : successor->second.value();
-        for (const auto& [id, topic] : each->second.value().topics) {
+        const Summary& before = each->second.value();
+        for (const auto& [id, topic] : before.topics) {
             if (!has_lost(id, *each, after, present)) continue;
             const Timestamp time = prefer_complete(id, first, each);
-            if (!restored.contains({id, time}) && !restored.contains({id, each->first}))
-                lost.insert({topic.name, id, time});
+            if (!is_restored(id, time) && !is_restored(id, each->first)) lost.insert({topic.name, id, time});
         }
+        if (has_lost_schemas(before, after, present))
+            lost.insert({std::string(metadata::registry_topic), before.schemas_topic, each->first});
     }
     return lost;
 }

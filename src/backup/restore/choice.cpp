@@ -175,9 +175,10 @@ class BackupChoice {
                 fmt::format(
                     "--backup={} restores the state before the loss, and --backup={} the latest state. The former also "
                     "needs --accept-loss if a partition was offline at that time. To keep both, restore one state, and "
-                    "then each topic with the other --backup and --topics TOPIC --as NEW_NAME. A running cluster "
+                    "then each topic with the other --backup and --topics TOPIC --as NEW_NAME{}. A running cluster "
                     "removes its lost records from the store after moldau.remote.delete.delay.ms, by default 24 hours",
-                    earlier.text(), plan_.name.text()));
+                    earlier.text(), plan_.name.text(),
+                    topics.contains(std::string(client::schemas_topic)) ? ", but _schemas without --as" : ""));
     }
 
     Outcome<> read_newest(const std::vector<BackupName>& owned) {

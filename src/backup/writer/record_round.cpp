@@ -73,9 +73,8 @@ Task<Outcome<client::Answer<protocol::BackUpRecordsResponse>>> RecordRound::ask(
         request.partitions.push_back({item->id, PartitionIndex(item->name.partition), item->partition->end(),
                                       extents.empty() ? item->partition->copied_epoch : extents.back().last_epoch,
                                       item->rewrite.value_or(no_offset)});
-        const std::optional<LastBatch>& last = item->partition->last_batch;
-        if (compares_batches_ && !pack && last && !extents.empty() && last->end == extents.back().end)
-            request.partitions.back().last_crc = last->crc;
+        const std::optional<LastBatch> last = item->partition->final_batch();
+        if (compares_batches_ && !pack && last && !extents.empty()) request.partitions.back().last_crc = last->crc;
     }
     MOLDAU_CO_TRY(answer, co_await session_.call(request, options));
     if (answer->error_code != ErrorCode::none)

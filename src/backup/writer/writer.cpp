@@ -31,9 +31,10 @@ std::unexpected<client::Failure> found_original(const WriterStamp& writer, Round
                           fmt::format("the cluster at {} writes backups under the same owner", writer.address));
 }
 
-/// The logs may have other records at the offsets of these extents.
+/// The logs may have other records at the offsets of these extents, and the registry may have other schemas.
 void forget_records(Backup& backup) {
     backup.packs.clear();
+    backup.schemas.clear();
     for (auto& [name, topic] : backup.topics)
         for (auto& [index, partition] : topic.partitions) partition = {.truncations = partition.truncations + 1};
 }
@@ -159,6 +160,8 @@ Task<Outcome<>> Writer::try_round(const RoundOptions& options, RoundReport& repo
     const Outcome<> stored =
         co_await with_store(report, [&] { return store_backup(std::move(next), deleted, delay_ms, now, report); });
     if (last_name_ && !time.is_trusted) trial_names_.try_emplace(*last_name_, steady_now);
+    if (last_name_ && std::exchange(is_fork_unstored_, false))
+        static_cast<void>(co_await advance_sequence(options, *last_));
     // A restore in progress is no fault of the backups.
     if (stored && (!last_->defects.empty() || !last_->lagging_partitions().empty()))
         report.problem = fmt::format("the newest backup is incomplete: {}{}", last_->describe_lack(),
@@ -212,14 +215,16 @@ void Writer::begin_new_history() {
 // It is written after the records were read and before their backup, so disks that have the sequence have the records.
 // A failure must not stop the backups: a controller of an earlier release rejects the setting.
 Task<std::int64_t> Writer::advance_sequence(const RoundOptions& options, const Backup& next) {
-    owes_sequence_ = owes_sequence_ || next.topics != last_->topics || next.schemas != last_->schemas ||
-                     next.declaration != last_->declaration;
-    // Until the store has a backup of the new history, the low value is the only evidence of the fork.
-    if (is_fork_unstored_ && !last_name_) co_return sequence_;
-    is_fork_unstored_ = false;
+    const auto has_new_content = [&] {
+        return next.topics != last_->topics || next.schemas != last_->schemas || next.declaration != last_->declaration;
+    };
+    if (!owes_sequence_) owes_sequence_ = co_await runtime::run_on_worker(&workers_, session_.shard(), has_new_content);
     const std::int64_t known = options.read_sequence();
     if (!owes_sequence_ && known >= sequence_) co_return sequence_;
-    const std::int64_t higher = std::max({known, sequence_, loaded_sequence_}) + 1;
+    const std::int64_t higher = std::min(std::max({known, sequence_, loaded_sequence_}), INT64_MAX - 1) + 1;
+    // Until the store has a backup of the new history, the low value in the metadata is the only evidence of the fork.
+    // That backup has the high one, so that the disks of the replaced history count as old from then on.
+    if (is_fork_unstored_) co_return higher;
     owes_sequence_ = !co_await options.write_sequence(higher);
     if (!owes_sequence_) sequence_ = higher;
     co_return sequence_;
@@ -381,8 +386,8 @@ Result<> Writer::store_backup(Backup next, const std::optional<DeletedSegmentsBy
         report.problem =
             "the store lacks packs that brokers have written. They are written again; if this lasts, give "
             "all brokers the same bucket and prefix, or the same shared mount";
-    next.deletions = series_.name_deletions(next, deleted, last_->deletions, now, delay_ms);
     next.lost_records = series_.find_lost_records(next, now, delay_ms);
+    next.deletions = series_.name_deletions(next, deleted, last_->deletions, now, delay_ms);
     std::string text = write_backup(next);
     if (text.size() > max_backup_bytes) {
         leave_out_largest(next, text.size() - max_backup_bytes);

@@ -50,9 +50,9 @@ void add_forget_options(CLI::App& command, RemoteCommand& asked) {
         ->required()
         ->transform(without_carriage_return)
         ->option_text(" ");
-    command.add_flag(
-        "--accept-loss", asked.accepts_loss,
-        "Remove the objects even if they are the last copy of records, or if their cluster may still be running");
+    command.add_flag("--accept-loss", asked.accepts_loss,
+                     "Remove the objects even if they are the last copy of records or schemas, or if their cluster may "
+                     "still be running");
     command.add_flag("--execute", asked.executes, "Remove the objects; without it, only show them");
 }
 

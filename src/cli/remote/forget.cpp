@@ -109,9 +109,16 @@ runtime::Task<Outcome<>> forget_cluster(const Context& context, const RemoteComm
     for (const backup::LostRecords& lost : plan->lost_records)
         losses.push_back(fmt::format(
             "topic '{0}' may have lost records in that cluster, and these objects are their last copy. To keep them, "
-            "first run 'moldau remote restore --config FILE --topics {0} --as NEW_NAME --backup={1} --execute', and "
+            "first run 'moldau remote restore --config FILE --topics {0} --as NEW_NAME --backup={1} --set "
+            "retention.ms=-1 --set retention.bytes=-1 --execute', and "
             "wait for the next backup",
             lost.topic, backup::BackupName{*owner, lost.backup}.text()));
+    for (const backup::BackupName& name : plan->last_schemas)
+        losses.push_back(fmt::format(
+            "these objects are the last copy of some schemas. To keep them, first run 'moldau remote restore --config "
+            "FILE --topics _schemas --backup={} --execute', and wait for the next backup. If this cluster has given "
+            "their ids to other schemas, restore that backup into a cluster without schemas",
+            name.text()));
     if (!last_copies.empty())
         losses.push_back(fmt::format("{} records that no other cluster's newest backup has, such as '{}'",
                                      counted(last_copies.size(), "topic has", "topics have"), last_copies.front()));

@@ -5,6 +5,7 @@
 #include <moldau/base/number.h>
 #include <moldau/config/directory_path.h>
 #include <moldau/metadata/configs.h>
+#include <moldau/metadata/tiered_topics.h>
 #include <moldau/metadata/topic_name.h>
 
 namespace moldau::metadata {
@@ -92,6 +93,12 @@ void check_catalogue(const ConfigView& before, const ConfigView& after, const st
     for (const auto& [key, safe] : {std::pair("retention.ms", "-1"), {"retention.bytes", "-1"}, {"cleanup.policy", "delete"}})
         if (const auto value = after.topic_value(topic, key); value != safe && value != before.topic_value(topic, key))
             errors.push_back(fmt::format("{}={}: {} must keep all its records, so it must be {}", key, *value, topic, safe));
+    // The late request of a former writer of backups would make the cluster look like an old copy of itself.
+    const auto reached = before.topic_value(topic, backup_sequence_key);
+    const auto sequence = after.topic_value(topic, backup_sequence_key);
+    if (reached && (!sequence || parse_integer(*sequence) < parse_integer(*reached)))
+        errors.push_back(
+            fmt::format("{} has reached {}, and must not fall or be deleted", backup_sequence_key, *reached));
 }
 
 void check_tiering(const ConfigView& before, const ConfigView& view, const std::string& topic, Errors& errors) {

@@ -134,10 +134,9 @@ void Backups::take_report(backup::RoundReport report) {
     if (report.problem.empty()) {
         if (failing_since_ && writer_ && writes_backups_) log::info("the backup to remote storage is complete again");
         failing_since_.reset();
-    } else if (!failing_since_) {
-        failing_since_ = std::min(shard_.now() - runtime::duration_of_ms(report.overdue_ms), overdue_at_);
-        log::warn("the backup to remote storage waits: {}", report.problem);
-    } else if (report.is_clone && !report_.is_clone) {
+    } else if (!failing_since_ || (report.is_clone && !report_.is_clone)) {
+        if (!failing_since_)
+            failing_since_ = std::min(shard_.now() - runtime::duration_of_ms(report.overdue_ms), overdue_at_);
         log::warn("the backup to remote storage waits: {}", report.problem);
     }
     if (report.left_out_count > 0 && report_.left_out_count == 0)

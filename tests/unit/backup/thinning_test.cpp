@@ -32,9 +32,9 @@ class ThinningTest : public testing::Test {
             const Timestamp now = time_of(minute_);
             if (retention_minutes_) start_ = std::max<std::int64_t>(0, minute_ - *retention_minutes_);
             while (const auto time = series_.next_to_read(now, delay_ms_)) series_.add(*time, &stored_.at(*time));
-            const Backup& backup = stored_[now] = next_backup();
+            Backup& backup = stored_[now] = next_backup();
+            lost_ = backup.lost_records = series_.find_lost_records(backup, now, delay_ms_);
             deletions_ = series_.find_deletions(backup, now, delay_ms_);
-            lost_ = series_.find_lost_records(backup, now, delay_ms_);
             series_.add(now, &backup);
             for (const Timestamp time : series_.thin(now, delay_ms_)) stored_.erase(time);
             const std::set<PackName> needed = series_.needed_packs(now, delay_ms_).value();
@@ -83,16 +83,73 @@ TEST_F(ThinningTest, LostRecordsAreNamedForAsLongAsTheirBackupIsRestorable) {
     EXPECT_TRUE(lost_.empty());
 }
 
-TEST_F(ThinningTest, LostRecordsAreNoLongerNamedOnceTheyAreRestored) {
+TEST_F(ThinningTest, LostRecordsAreNoLongerNamedWhileARestoredTopicHasThem) {
     run(100);
     truncations_ = 1;
-    for (const std::int64_t minute : {98, 99}) {
+    const auto is_named = [this](std::int64_t restored_minute, const PartitionBackup& restored) {
         Backup next = next_backup();
         next.topics["again"] = {.id = Uuid::from_halves(3, 4),
-                                .origin = BackupName{Uuid::from_halves(5, 6), time_of(minute)}.text(),
+                                .partitions = {{0, restored}},
+                                .origin = BackupName{Uuid::from_halves(5, 6), time_of(restored_minute)}.text(),
                                 .source_id = thinned_topic};
-        EXPECT_EQ(series_.find_lost_records(next, time_of(minute_), delay_ms_).empty(), minute == 99);
+        return !series_.find_lost_records(next, time_of(minute_), delay_ms_).empty();
+    };
+    EXPECT_FALSE(is_named(99, {Offset(0), Offset(100)}));
+    EXPECT_TRUE(is_named(98, {Offset(0), Offset(100)}));
+    EXPECT_TRUE(is_named(99, {Offset(1), Offset(100)}));
+    EXPECT_TRUE(is_named(99, {Offset(0), Offset(99)}));
+}
+
+class LostSchemasTest : public ThinningTest {
+ protected:
+    LostSchemasTest() { series_.add(time_of(0), &backup_); }
+
+    bool is_lost() const {
+        const std::set<LostRecords> lost = series_.find_lost_records(backup_, time_of(100), delay_ms_);
+        const LostRecords expected{"_schemas", thinned_topic, time_of(0)};
+        EXPECT_EQ(lost.size(), lost.count(expected));
+        return !lost.empty();
     }
+
+    Backup backup_{.topics = {{"_schemas", {thinned_topic}}},
+                   .schemas = {{"deleted", std::nullopt}, {"first", "1"}, {"second", "2"}}};
+};
+
+TEST_F(LostSchemasTest, ChangedRecordIsLostOnlyInAFork) {
+    backup_.schemas.back().value = "other";
+    EXPECT_FALSE(is_lost());
+    backup_.forked_at = time_of(0) + 1;
+    EXPECT_TRUE(is_lost());
+}
+
+TEST_F(LostSchemasTest, ForkWithAllRecordsLosesNone) {
+    backup_.forked_at = time_of(0) + 1;
+    backup_.schemas = {{"second", "2"}, {"third", "3"}, {"first", "1"}};
+    EXPECT_FALSE(is_lost());
+}
+
+TEST_F(LostSchemasTest, RecordIsLostIfItVanishesWithoutATombstone) {
+    backup_.schemas = {{"first", "1"}, {"second", std::nullopt}};
+    EXPECT_FALSE(is_lost());
+    backup_.schemas.pop_back();
+    EXPECT_TRUE(is_lost());
+    backup_.topics.clear();
+    EXPECT_FALSE(is_lost());
+}
+
+TEST_F(LostSchemasTest, RestoredRecordIsNoLongerLost) {
+    backup_.schemas.pop_back();
+    series_.add(time_of(1), &backup_);
+    EXPECT_TRUE(is_lost());
+    backup_.schemas.push_back({"second", "2"});
+    EXPECT_FALSE(is_lost());
+}
+
+TEST_F(LostSchemasTest, LastBackupWithThemIsNotThinned) {
+    series_.add(time_of(1), &backup_);
+    backup_.schemas.pop_back();
+    for (const std::int64_t minute : {2, 3, 4}) series_.add(time_of(minute), &backup_);
+    EXPECT_EQ(series_.thin(time_of(1000), delay_ms_), (std::vector{time_of(2), time_of(3)}));
 }
 
 TEST_F(ThinningTest, EachLossNamesItsOwnBackup) {
@@ -119,6 +176,14 @@ TEST_F(ThinningTest, ForkLosesNothingOfAPartitionThatStillEndsWithTheSameBatch) 
     EXPECT_TRUE(series_.find_lost_records(backup, time_of(1), delay_ms_).empty());
     last_batch = {Offset(1), 6};
     EXPECT_TRUE(series_.find_lost_records(backup, time_of(1), delay_ms_) == lost_after({0}));
+}
+
+TEST_F(ThinningTest, TruncationCountsAsADeletionOnlyIfRecordsAreLost) {
+    run(100);
+    truncations_ = 1;
+    EXPECT_TRUE(series_.find_deletions(next_backup(), time_of(minute_), delay_ms_).empty());
+    run(1);
+    EXPECT_TRUE(deletions_.contains(thinned_topic));
 }
 
 TEST_F(ThinningTest, BackupOfACloneIsNoSignOfALoss) {
