@@ -152,31 +152,47 @@ class MigrationTest(rig.FaultTest):
 
 
 class HandoverTest(unittest.TestCase):
+    """A leader of Moldau stops while a batch waits for its paused follower of Apache Kafka."""
+
+    def setUp(self):
+        cluster = self.enterContext(Cluster(["controller", "broker", "broker"], "mixed"))
+        self.controller, (self.follower, self.leader) = cluster.node(1), cluster.brokers
+        cluster.create_topic(rig.TOPIC, 2)
+        self.index = next(index for index in range(2) if cluster.wait_for_leader(rig.TOPIC, index) is self.leader)
+        processes.wait_until(lambda: self.send(b"first") == 0, "the leader")
+        segment = next(self.leader.find_replica(f"{rig.TOPIC}-{self.index}").glob("*.log"))
+        self.follower.pause()
+        threads = self.enterContext(concurrent.futures.ThreadPoolExecutor())
+        self.waiting = threads.submit(self.send, b"waiting")
+        processes.wait_until(lambda: b"waiting" in segment.read_bytes(), "the append")
+        self.stopping = threads.submit(self.leader.stop)
+
+    def send(self, value, acks=-1, timeout_s=processes.DEADLINE_S):
+        """Returns the error code."""
+        with wire.Connection(self.leader.port, timeout_s) as connection:
+            try:
+                connection.produce(rig.TOPIC, wire.record_batch([value]), self.index, acks)
+            except wire.Refused as refusal:
+                return refusal.code
+        return 0
+
     def test_stored_batch_is_acknowledged_before_kafka_takes_over(self):
-        with Cluster(["controller", "broker", "broker"], "mixed") as cluster:
-            follower, leader = cluster.brokers
-            cluster.create_topic(rig.TOPIC, 2)
-            index = next(index for index in range(2) if cluster.wait_for_leader(rig.TOPIC, index) is leader)
+        def holds_new_records():
+            try:
+                self.send(b"late", acks=1, timeout_s=0.3)
+            except TimeoutError:
+                return "refusing new ones" in self.leader.log_path.read_text()
+            return False
 
-            def send(value, acks=-1):
-                """Returns the error code."""
-                with wire.Connection(leader.port) as connection:
-                    try:
-                        connection.produce(rig.TOPIC, wire.record_batch([value]), index, acks)
-                    except wire.Refused as refusal:
-                        return refusal.code
-                return 0
+        processes.wait_until(holds_new_records, "a request without a response")
+        self.follower.resume()
+        self.assertEqual((self.waiting.result(), self.stopping.result()), (0, 0))
 
-            processes.wait_until(lambda: send(b"first") == 0, "the leader")
-            segment = next(leader.find_replica(f"{rig.TOPIC}-{index}").glob("*.log"))
-            follower.pause()
-            with concurrent.futures.ThreadPoolExecutor() as threads:
-                waiting = threads.submit(send, b"waiting")
-                processes.wait_until(lambda: b"waiting" in segment.read_bytes(), "the append")
-                stopping = threads.submit(leader.stop)
-                processes.wait_until(lambda: send(b"late", acks=1) == rig.NOT_LEADER_OR_FOLLOWER, "a refusal")
-                follower.resume()
-                self.assertEqual((waiting.result(), stopping.result()), (0, 0))
+    def test_new_records_are_refused_only_after_the_handover(self):
+        processes.wait_until(lambda: self.send(b"late", acks=1) == rig.NOT_LEADER_OR_FOLLOWER, "a refusal")
+        decisions = self.controller.log_path.read_text()
+        self.follower.resume()
+        self.assertIn(f"broker {self.leader.id} hands over its partitions", decisions)
 
 
 class LostVolumeTest(unittest.TestCase):

@@ -87,6 +87,7 @@ struct AppendOutcome {
     Timestamp log_append_time = no_timestamp;  ///< −1 unless the topic's timestamps are LogAppendTime
     Offset log_start = no_offset;
     Offset end = no_offset;  ///< of the batch: what when_acknowledged() waits for
+    bool awaits_successor = false;  ///< the client gets the error only after await_successor()
 };
 
 struct AppendRequest {
@@ -239,6 +240,8 @@ class Partition {
     /// Completes with no error once it is certain that no other replica had begun to lead at `since`. Otherwise with
     /// request_timed_out, or the reason why this one does not serve.
     runtime::Task<protocol::ErrorCode> confirm_leadership(Confirmation wanted);
+    /// Completes once this replica no longer leads, or at `deadline`.
+    runtime::Task<void> await_successor(runtime::TimePoint deadline);
     /// Stops serving clients if neither the controller nor the followers vouch for this leader, and resumes if they do.
     void check_contact();
     /// Returns the outcome of the last check_contact(). Thread-safe.

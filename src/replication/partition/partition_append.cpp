@@ -135,7 +135,8 @@ AppendOutcome Partition::refuse_request(AppendVerdict verdict, ByteView records)
         case AppendVerdict::doubtful_leader:
             return {.error = ErrorCode::not_leader_or_follower};
         default:
-            return refuse_for_now(records, {.error = ErrorCode::not_leader_or_follower});
+            return refuse_for_now(records,
+                                  {.error = ErrorCode::not_leader_or_follower, .awaits_successor = tools_.is_leaving});
     }
 }
 

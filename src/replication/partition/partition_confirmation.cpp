@@ -45,6 +45,10 @@ runtime::Task<protocol::ErrorCode> Partition::confirm_leadership(Confirmation wa
     co_return is_confirmed ? ErrorCode::none : ErrorCode::request_timed_out;
 }
 
+runtime::Task<void> Partition::await_successor(runtime::TimePoint deadline) {
+    while (is_leading() && tools_.shard.now() < deadline) co_await followers_changed_.wait(deadline);
+}
+
 void Partition::check_contact() {
     if (!tools_.confirms_leaders || is_closed()) return;
     if (!is_leading()) {

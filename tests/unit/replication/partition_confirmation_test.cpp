@@ -60,18 +60,24 @@ class PartitionConfirmationTest : public PartitionFixture {
         shard.advance(time);
         settle();
     }
-    ErrorCode append(std::int32_t sequence, bool acks_all = false) {
+    ErrorCode append(std::int32_t sequence, bool acks_all = false) { return outcome_of(sequence, acks_all).error; }
+    AppendOutcome outcome_of(std::int32_t sequence, bool acks_all = false) {
         protocol::BatchBuilder builder(
             {.producer_id = ProducerId(5), .producer_epoch = ProducerEpoch(0), .base_sequence = sequence});
         builder.append({.timestamp = shard.clock().wall_time(), .value = bytes_of("v")});
         Bytes batch = builder.finish();
-        return partition->append(batch, {.acks_all = acks_all, .produce_version = 9}).error;
+        return partition->append(batch, {.acks_all = acks_all, .produce_version = 9});
+    }
+    runtime::Task<void> await_successor(runtime::Duration limit) {
+        co_await partition->await_successor(shard.now() + limit);
+        ++ended_waits;
     }
 
     std::unique_ptr<Partition> partition;
     std::int32_t partition_epoch = 0;
     std::optional<ErrorCode> verdict;
     int heartbeats = 0;
+    int ended_waits = 0;
     bool has_session = true;
 };
 
@@ -91,6 +97,21 @@ TEST_F(PartitionConfirmationTest, LeavingLeaderTakesOnlyRetries) {
     EXPECT_EQ(append(1), ErrorCode::not_leader_or_follower);
     EXPECT_EQ(append(0), ErrorCode::none);
     EXPECT_EQ(partition->log().log_end(), Offset(1));
+}
+
+TEST_F(PartitionConfirmationTest, RefusalOfALeavingLeaderWaitsForItsSuccessorOrTheDeadline) {
+    tools.is_leaving = true;
+    EXPECT_TRUE(outcome_of(0).awaits_successor);
+    runtime::spawn(shard, await_successor(1s));
+    runtime::spawn(shard, await_successor(4s));
+    lead({self, second});
+    settle();
+    EXPECT_EQ(ended_waits, 0);
+    pass(2s);
+    EXPECT_EQ(ended_waits, 1);
+    partition->follow(LeaderEpoch(4));
+    settle();
+    EXPECT_EQ(ended_waits, 2);
 }
 
 TEST_F(PartitionConfirmationTest, SilentFollowerMayBeTheSuccessor) {

@@ -52,7 +52,7 @@ class ProduceOperation final : public std::enable_shared_from_this<ProduceOperat
         Offset expected_log_end = no_offset;  ///< no_offset: the append has no condition
         AppendOutcome outcome;
         std::unique_ptr<protocol::ValidationResult> validated;  ///< ahead of the append
-        bool waits = false;        ///< for its commit, or for the confirmation of its leader
+        bool waits = false;        ///< for its commit, the confirmation of its leader, or a successor
         bool is_replaced = false;  ///< a later part is for the same partition, and alone counts
         bool is_checked = false;   ///< until the append, `outcome` is the verdict on its schemas
         bool is_costly = false;    ///< its quick validation has failed
@@ -93,6 +93,7 @@ class ProduceOperation final : public std::enable_shared_from_this<ProduceOperat
     void appended(const std::vector<Order>& orders);
     void wait_for_commit(const Order& order);
     static runtime::Task<void> confirm_gap(std::shared_ptr<ProduceOperation> operation, Order order);
+    static runtime::Task<void> hold_refusal(std::shared_ptr<ProduceOperation> operation, Order order);
     void committed(std::size_t part, ErrorCode error);
     void set_timer(runtime::TimePoint deadline);
     void time_out();

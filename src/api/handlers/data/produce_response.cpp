@@ -14,6 +14,8 @@ constexpr std::chrono::milliseconds least_wait = std::chrono::seconds(30);
 /// Limits of the confirmation before OUT_OF_ORDER_SEQUENCE_NUMBER: for the followers, and in all.
 constexpr std::chrono::milliseconds gap_followers_timeout{500};
 constexpr std::chrono::milliseconds gap_confirmation_timeout{2000};
+/// A stopping broker waits up to 3 s for its last commits, and then hands over. Some partitions have no successor.
+constexpr std::chrono::milliseconds successor_timeout{4000};
 
 }  // namespace
 
@@ -30,7 +32,8 @@ void ProduceOperation::appended(const std::vector<Order>& orders) {
         Part& part = parts_[order.part];
         const bool needs_leader = part.outcome.error == ErrorCode::out_of_order_sequence_number ||
                                   (part.is_checked && part.outcome.error == ErrorCode::invalid_record);
-        part.waits = (acks_ == acks_of_all && part.outcome.error == ErrorCode::none) || (acks_ != 0 && needs_leader);
+        part.waits = (acks_ == acks_of_all && part.outcome.error == ErrorCode::none) ||
+                     (acks_ != 0 && (needs_leader || part.outcome.awaits_successor));
         if (!part.waits) ++final_now;
     }
     const auto keep = shared_from_this();
@@ -38,6 +41,9 @@ void ProduceOperation::appended(const std::vector<Order>& orders) {
         if (!parts_[order.part].waits) continue;
         if (parts_[order.part].outcome.error == ErrorCode::none) {
             wait_for_commit(order);
+        } else if (parts_[order.part].outcome.awaits_successor) {
+            order.where->shard().post(
+                [keep, order] { runtime::spawn(order.where->shard(), hold_refusal(keep, order)); });
         } else {
             order.where->shard().post(
                 [keep, order] { runtime::spawn(order.where->shard(), confirm_gap(keep, order)); });
@@ -56,6 +62,15 @@ runtime::Task<void> ProduceOperation::confirm_gap(std::shared_ptr<ProduceOperati
     home.post([keep = std::move(operation), index = order.part, doubt] {
         keep->committed(index, doubt == ErrorCode::none ? doubt : ErrorCode::not_leader_or_follower);
     });
+}
+
+/// Like Apache Kafka, a stopping leader reports that it does not lead only once another does. Otherwise producers ask
+/// all brokers for the leader while it changes, and librdkafka 2.0 can take a late response for the newest one and stop
+/// writing to the partition. Runs on the partition's shard.
+runtime::Task<void> ProduceOperation::hold_refusal(std::shared_ptr<ProduceOperation> operation, Order order) {
+    co_await order.where->await_successor(order.where->shard().now() + successor_timeout);
+    runtime::Shard& home = operation->home();
+    home.post([keep = std::move(operation), index = order.part] { keep->committed(index, ErrorCode::none); });
 }
 
 void ProduceOperation::wait_for_commit(const Order& order) {
