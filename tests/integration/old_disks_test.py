@@ -199,8 +199,14 @@ class OldDisksTest(CopiedDisks):
         self.back_up("t", MORE)
         self.await_copies(self.old_node, "t", len(RECORDS + MORE))
         self.old.run("topic", "create", "wide", "--partitions", 50)  # Its metadata stays ahead.
-        self.await_backup("wide")
+        reached = backups.wait_for(self.root, lambda each: "wide" in each["declaration"])["writer"]["sequence"]
+        self.old_node.stop()
+        self.root.rename(self.directory / "away")
+        self.old_node.start()
+        ahead = f"moldau.remote.backup.sequence={reached + 100}"  # As after backups that have failed.
+        self.old.run("config", "alter", "--topic", "__remote_log_metadata", "--add", ahead)
         newer = self.stop_and_copy()
+        (self.directory / "away").rename(self.root)
         self.put_back(older)
         self.old_node.start(**{"moldau.remote.backup.interval.ms": HOUR_MS})
         first = backups.wait_for(self.root, lambda each: each.get("forked_at"))

@@ -145,7 +145,7 @@ class Writer {
     Timestamp other_history_{0};
     std::int64_t sequence_ = 0;                          ///< the metadata has certainly reached it
     std::optional<runtime::TimePoint> undecided_since_;  ///< of the newest backup's writer
-    std::int64_t loaded_sequence_ = 0;  ///< of the backup that this writer continues, which may be another history's
+    std::int64_t loaded_sequence_ = 0;  ///< of the backup that this writer continues; far above it in a new history
     std::set<Uuid> clone_writers_;      ///< as in Backup
     std::set<Uuid> late_writers_;       ///< ended processes that have added a backup
     bool expects_backups_ = false;      ///< as in the options of the current round

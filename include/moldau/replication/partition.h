@@ -71,6 +71,7 @@ class PartitionTools {
     std::function<bool()> may_be_replaced = [] { return false; };
     bool confirms_leaders = true;  ///< moldau.leader.confirmation.enable
     bool is_leaving = false;       ///< others are about to lead; replicated partitions refuse new records of clients
+    runtime::TimePoint handover_deadline{};  ///< if it is leaving: until then a refusal waits for a successor
     /// Completes with true once the controller has answered a heartbeat, sent after `since`, without a fencing.
     std::function<runtime::Task<bool>(runtime::TimePoint since, runtime::TimePoint deadline)> confirm_session;
     std::shared_ptr<Throttles> throttles = std::make_shared<Throttles>();  ///< the node's, once it has set them
@@ -240,7 +241,7 @@ class Partition {
     /// Completes with no error once it is certain that no other replica had begun to lead at `since`. Otherwise with
     /// request_timed_out, or the reason why this one does not serve.
     runtime::Task<protocol::ErrorCode> confirm_leadership(Confirmation wanted);
-    /// Completes once this replica no longer leads, or at `deadline`.
+    /// Completes once this replica no longer leads, or at `deadline` or the tools' `handover_deadline`.
     runtime::Task<void> await_successor(runtime::TimePoint deadline);
     /// Stops serving clients if neither the controller nor the followers vouch for this leader, and resumes if they do.
     void check_contact();

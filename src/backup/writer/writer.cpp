@@ -24,6 +24,8 @@ constexpr std::size_t max_pack_removals_in_round = 256;
 constexpr std::int64_t max_name_error_ms = 60'000;
 /// For the last writer's broker, whose address tells a clone from disks that were put back.
 constexpr runtime::Duration max_wait_for_last_writer = std::chrono::minutes(5);
+/// The metadata of a replaced history may be ahead of its last backup, by one for each backup that has failed since.
+constexpr std::int64_t sequence_step_of_fork = 1'000'000'000;
 
 std::unexpected<client::Failure> found_original(const WriterStamp& writer, RoundReport& report) {
     report.is_clone = true;
@@ -160,8 +162,11 @@ Task<Outcome<>> Writer::try_round(const RoundOptions& options, RoundReport& repo
     const Outcome<> stored =
         co_await with_store(report, [&] { return store_backup(std::move(next), deleted, delay_ms, now, report); });
     if (last_name_ && !time.is_trusted) trial_names_.try_emplace(*last_name_, steady_now);
-    if (last_name_ && std::exchange(is_fork_unstored_, false))
+    if (last_name_ && std::exchange(is_fork_unstored_, false)) {
         static_cast<void>(co_await advance_sequence(options, *last_));
+        // Until the metadata has followed, another writer takes that backup for one of another history.
+        report.has_more = report.has_more || owes_sequence_;
+    }
     // A restore in progress is no fault of the backups.
     if (stored && (!last_->defects.empty() || !last_->lagging_partitions().empty()))
         report.problem = fmt::format("the newest backup is incomplete: {}{}", last_->describe_lack(),
@@ -209,6 +214,7 @@ void Writer::begin_new_history() {
         "All records are backed up again; earlier backups keep theirs for moldau.remote.delete.delay.ms");
     forget_records(*last_);
     other_history_ = std::exchange(last_->forked_at, series_.newest().value() + 1);
+    loaded_sequence_ = std::min(loaded_sequence_, INT64_MAX - sequence_step_of_fork) + sequence_step_of_fork;
     lists_segments_ = is_fork_unstored_ = owes_sequence_ = true;
 }
 

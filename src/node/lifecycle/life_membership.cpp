@@ -39,6 +39,8 @@ Result<protocol::BrokerHeartbeatResponse> check(Result<protocol::BrokerHeartbeat
 
 /// For the last records before a handover. It must not use up the time that service managers allow for a stop.
 constexpr runtime::Duration last_commit_timeout = std::chrono::seconds(3);
+/// Refused records wait this much longer for a successor. Some partitions have none.
+constexpr runtime::Duration successor_timeout = std::chrono::seconds(1);
 
 struct Countdown {
     explicit Countdown(runtime::Shard& shard) : ended(shard) {}
@@ -258,7 +260,10 @@ Task<void> Node::Life::leave() {
 }
 
 Task<void> Node::Life::finish_appends(runtime::Shard& shard, runtime::TimePoint deadline) {
-    for (NodeDirectory& directory : volumes_.directories().open) directory.tools[shard.index()]->is_leaving = true;
+    for (NodeDirectory& directory : volumes_.directories().open) {
+        directory.tools[shard.index()]->is_leaving = true;
+        directory.tools[shard.index()]->handover_deadline = runtime::after(deadline, successor_timeout);
+    }
     const auto uncommitted = std::make_shared<Countdown>(shard);
     for (const auto& [key, partition] : PartitionTable(views_[shard.index()].partitions)) {
         if (&partition->shard() != &shard) continue;

@@ -46,6 +46,7 @@ runtime::Task<protocol::ErrorCode> Partition::confirm_leadership(Confirmation wa
 }
 
 runtime::Task<void> Partition::await_successor(runtime::TimePoint deadline) {
+    deadline = std::min(deadline, tools_.handover_deadline);
     while (is_leading() && tools_.shard.now() < deadline) co_await followers_changed_.wait(deadline);
 }
 

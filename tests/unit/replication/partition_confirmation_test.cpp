@@ -101,6 +101,7 @@ TEST_F(PartitionConfirmationTest, LeavingLeaderTakesOnlyRetries) {
 
 TEST_F(PartitionConfirmationTest, RefusalOfALeavingLeaderWaitsForItsSuccessorOrTheDeadline) {
     tools.is_leaving = true;
+    tools.handover_deadline = shard.now() + 4s;
     EXPECT_TRUE(outcome_of(0).awaits_successor);
     runtime::spawn(shard, await_successor(1s));
     runtime::spawn(shard, await_successor(4s));
@@ -110,6 +111,16 @@ TEST_F(PartitionConfirmationTest, RefusalOfALeavingLeaderWaitsForItsSuccessorOrT
     pass(2s);
     EXPECT_EQ(ended_waits, 1);
     partition->follow(LeaderEpoch(4));
+    settle();
+    EXPECT_EQ(ended_waits, 2);
+}
+
+TEST_F(PartitionConfirmationTest, NoRefusalWaitsBeyondTheDeadlineOfTheHandover) {
+    tools.handover_deadline = shard.now() + 1s;
+    runtime::spawn(shard, await_successor(30s));
+    pass(2s);
+    EXPECT_EQ(ended_waits, 1);
+    runtime::spawn(shard, await_successor(30s));
     settle();
     EXPECT_EQ(ended_waits, 2);
 }

@@ -14,8 +14,6 @@ constexpr std::chrono::milliseconds least_wait = std::chrono::seconds(30);
 /// Limits of the confirmation before OUT_OF_ORDER_SEQUENCE_NUMBER: for the followers, and in all.
 constexpr std::chrono::milliseconds gap_followers_timeout{500};
 constexpr std::chrono::milliseconds gap_confirmation_timeout{2000};
-/// A stopping broker waits up to 3 s for its last commits, and then hands over. Some partitions have no successor.
-constexpr std::chrono::milliseconds successor_timeout{4000};
 
 }  // namespace
 
@@ -42,8 +40,7 @@ void ProduceOperation::appended(const std::vector<Order>& orders) {
         if (parts_[order.part].outcome.error == ErrorCode::none) {
             wait_for_commit(order);
         } else if (parts_[order.part].outcome.awaits_successor) {
-            order.where->shard().post(
-                [keep, order] { runtime::spawn(order.where->shard(), hold_refusal(keep, order)); });
+            runtime::spawn(home(), hold_refusal(keep, order));
         } else {
             order.where->shard().post(
                 [keep, order] { runtime::spawn(order.where->shard(), confirm_gap(keep, order)); });
@@ -66,11 +63,14 @@ runtime::Task<void> ProduceOperation::confirm_gap(std::shared_ptr<ProduceOperati
 
 /// Like Apache Kafka, a stopping leader reports that it does not lead only once another does. Otherwise producers ask
 /// all brokers for the leader while it changes, and librdkafka 2.0 can take a late response for the newest one and stop
-/// writing to the partition. Runs on the partition's shard.
+/// writing to the partition.
 runtime::Task<void> ProduceOperation::hold_refusal(std::shared_ptr<ProduceOperation> operation, Order order) {
-    co_await order.where->await_successor(order.where->shard().now() + successor_timeout);
     runtime::Shard& home = operation->home();
-    home.post([keep = std::move(operation), index = order.part] { keep->committed(index, ErrorCode::none); });
+    const auto deadline = runtime::after(home.now(), std::chrono::milliseconds(std::max(operation->timeout_ms_, 0)));
+    co_await runtime::run_on(home, order.where->shard(), [&] { return order.where->await_successor(deadline); });
+    // The response names the new leader.
+    co_await operation->shell_.node.await_view(home);
+    operation->committed(order.part, ErrorCode::none);
 }
 
 void ProduceOperation::wait_for_commit(const Order& order) {
