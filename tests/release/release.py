@@ -20,7 +20,9 @@ PACKAGES = "./dev package test; ./dev archive bookworm; ./dev sandbox-packages t
 SCRIPTED = {"asan", "bench", "interop", "packages", "system", "torture"}
 # The parts that read these files. A corrected script must not cost another three hours.
 READERS = {
+    "docs/concepts/*": {"asan", "packages"},
     "docs/internals/*": {"packages"},
+    "docs/operating/*": {"asan", "packages"},
     "tests/bench/*.py": {"bench"},
     "tests/bench/run": {"bench"},
     "tests/cluster/*_test.py": {"system"},

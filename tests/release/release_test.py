@@ -88,6 +88,18 @@ class ReleaseTest(unittest.TestCase):
         self.commit("tests/interop/schema.json", "new")
         self.assertEqual(self.release(parts), (0, ["interop", "sim", "lint"]))
 
+    def test_corrected_page_outdates_only_the_parts_that_read_it(self):
+        names = ["asan", "interop", "packages"]
+        parts = [release.narrow_part(name, Kind.QUIET, f"echo {name} >> build/ran") for name in names]
+        self.release(parts)
+        for folder in ("concepts", "operating", "start"):
+            (self.root / "docs" / folder).mkdir(parents=True)
+        for page in ("docs/concepts/guarantees.md", "docs/operating/runbook.md"):
+            self.commit(page, "corrected")
+            self.assertEqual(self.release(parts), (0, ["asan", "packages"]))
+        self.commit("docs/start/recipes.md", "corrected")
+        self.assertEqual(self.release(parts), (0, names))
+
     def test_suite_repeats_only_its_failed_and_changed_scripts(self):
         passes = release.ROOT / "tests/lib/passes.py"
         step = f"{passes} has $s || {{ basename $s _test.sh >> build/ran; bash $s && {passes} add $s || status=1; }}"
