@@ -160,6 +160,13 @@ class ReleaseTest(unittest.TestCase):
         (self.root / "build/fixed").touch()
         self.assertEqual(self.release(parts), (0, ["hangs", "last"]))
 
+    @mock.patch.object(Runner, "cleanup_timeout_s", 0.2)
+    def test_interruption_ends_a_child_in_a_process_group_of_its_own(self):
+        self.addCleanup(signal.signal, signal.SIGINT, signal.signal(signal.SIGINT, signal.default_int_handler))
+        child = f"trap '' TERM; flock 9; kill -INT {os.getpid()}; sleep 60"
+        self.release([part("hangs", command=f'timeout 60 sh -c "{child}" 9> build/held; true')])
+        self.assertEqual(subprocess.run(["flock", "--wait", "30", self.root / "build/held", "true"]).returncode, 0)
+
     def test_interrupted_part_names_the_scripts_that_failed_in_its_last_run(self):
         self.addCleanup(signal.signal, signal.SIGINT, signal.signal(signal.SIGINT, signal.default_int_handler))
         self.release([part("suite", command="echo 'FAILED   earlier (1.0 s)'; false")])

@@ -7,6 +7,7 @@ import enum
 import hashlib
 import json
 import os
+import pathlib
 import re
 import shutil
 import signal
@@ -110,6 +111,26 @@ class Ledger:
         return line if self.has_passed(part) else f"{line}; the files have changed since"
 
 
+def live_processes():
+    """Returns the parent and the process group of each process that has not ended, by its id."""
+    found = {}
+    for path in pathlib.Path("/proc").glob("[0-9]*"):
+        with contextlib.suppress(OSError):
+            state, parent, group = (path / "stat").read_bytes().rpartition(b")")[2].split()[:3]
+            if state != b"Z":
+                found[int(path.name)] = int(parent), int(group)
+    return found
+
+
+def groups_below(leaders):
+    """Returns the process groups of `leaders` and their descendants. `timeout`, for example, makes its own."""
+    processes = live_processes()
+    groups, parents = set(leaders), set(leaders)
+    while parents := {child for child, (parent, _) in processes.items() if parent in parents}:
+        groups |= {processes[child][1] for child in parents}
+    return groups
+
+
 class Runner:
     cleanup_timeout_s = 30  # of an interrupted part, which is then killed
 
@@ -145,15 +166,15 @@ class Runner:
     def _interrupt(self):
         with self._lock:
             self._is_interrupted = True
-            running = list(self._running)
+            groups = groups_below([process.pid for process in self._running])
         for number in (signal.SIGTERM, signal.SIGKILL):
-            for process in running:
+            for group in groups:
                 with contextlib.suppress(ProcessLookupError):
-                    if process.poll() is None:
-                        os.killpg(process.pid, number)
-            for process in running:
-                with contextlib.suppress(subprocess.TimeoutExpired):
-                    process.wait(self.cleanup_timeout_s)
+                    os.killpg(group, number)
+            deadline = time.monotonic() + self.cleanup_timeout_s
+            while groups and time.monotonic() < deadline:
+                time.sleep(0.05)
+                groups &= {group for _, group in live_processes().values()}
 
     def _run_part(self, part):
         command = ["nice", "-n", "10" if part.kind is Kind.COMPUTES else "0", "bash", "-ec", part.command]
