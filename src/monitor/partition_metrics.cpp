@@ -130,12 +130,13 @@ Task<Numbers> read_partitions(runtime::Shard& home, node::View view, NodeId self
         auto open = view.partitions.lower_bound(std::pair(topic->id, PartitionIndex(0)));
         for (const auto& [index, state] : topic->partitions) {
             if (home.charge(scraping)) co_await runtime::next_slice(home);
-            const Partition partition{.topic = numbers->topics.size() - 1,
-                                      .index = index,
-                                      .labels = {},
-                                      .state = &state,
-                                      .is_led = state.leader == self,
-                                      .min_in_sync = std::min(min_in_sync, state.replicas.size())};
+            const Partition partition{
+                .topic = numbers->topics.size() - 1,
+                .index = index,
+                .labels = {},
+                .state = &state,
+                .is_led = state.leader == self,
+                .min_in_sync = std::min(min_in_sync, state.replicas.size() - state.adding_replicas.size())};
             count_partition(*numbers, partition);
             const std::pair key(topic->id, index);
             while (open != view.partitions.end() && open->first < key) ++open;

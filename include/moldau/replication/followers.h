@@ -24,6 +24,9 @@ struct Assignment {
     NodeId leader = no_node;
     std::vector<NodeId> replicas = {};
     std::vector<NodeId> isr = {};
+    /// Replicas that a move is adding. 0 once the controller regards a replica outside `isr` as able to lead, because
+    /// it then relies on a high watermark that stands still.
+    std::size_t awaited_replicas = 0;
 };
 
 /// Brokers that may join the in-sync replicas: alive, and not about to stop.
@@ -103,7 +106,8 @@ class Followers {
     Offset replicated_end(const ActiveBrokers& brokers, Offset log_end, runtime::TimePoint now,
                           runtime::Duration max_lag) const;
 
-    /// Whether min.insync.replicas is reached; a partition cannot have more than its replicas.
+    /// Whether min.insync.replicas is reached; a partition cannot have more than its replicas. Those that a move is
+    /// adding do not count, so that a partition with one replica takes records while it is copied.
     bool has_enough(std::int32_t min_insync) const;
 
     /// No replica that is alive has records before it. The largest offset if there is no other one.
@@ -162,7 +166,8 @@ class Followers {
     runtime::TimePoint elected_at_{};
     std::vector<NodeId> isr_;
     std::vector<Follower> others_;
-    std::optional<IsrChange> asked_;  ///< not answered yet, or perhaps in force
+    std::size_t awaited_replicas_ = 0;  ///< as in Assignment
+    std::optional<IsrChange> asked_;    ///< not answered yet, or perhaps in force
 };
 
 }  // namespace moldau::replication

@@ -93,7 +93,10 @@ PartitionManager::Wanted PartitionManager::wanted_of(const metadata::Topic& topi
                            .partition_epoch = partition.partition_epoch,
                            .leader = partition.leader,
                            .replicas = partition.replicas,
-                           .isr = partition.isr}};
+                           .isr = partition.isr,
+                           .awaited_replicas = partition.elr.empty() && partition.last_known_elr.empty()
+                                                   ? partition.adding_replicas.size()
+                                                   : 0}};
 }
 
 Task<void> PartitionManager::apply(const metadata::Delta& delta, const metadata::Image& after) {

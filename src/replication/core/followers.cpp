@@ -42,6 +42,7 @@ void Followers::set_replicas(const Assignment& assignment) {
     }
     partition_epoch_ = assignment.partition_epoch;
     isr_ = assignment.isr;
+    awaited_replicas_ = assignment.awaited_replicas;
     asked_.reset();
     std::vector<Follower> others;
     for (const NodeId id : assignment.replicas) {
@@ -115,8 +116,8 @@ Offset Followers::replicated_end(const ActiveBrokers& brokers, Offset log_end, T
 }
 
 bool Followers::has_enough(std::int32_t min_insync) const {
-    const std::size_t wanted =
-        std::min<std::size_t>(static_cast<std::size_t>(std::max(min_insync, 1)), others_.size() + 1);
+    const std::size_t replicas = others_.size() + 1 - awaited_replicas_;
+    const std::size_t wanted = std::min(static_cast<std::size_t>(std::max(min_insync, 1)), replicas);
     return is_alone() || isr_.size() >= wanted;
 }
 
@@ -215,6 +216,8 @@ void Followers::on_answer(const IsrAnswer& answer) {
     if (!asked_ || asked_->partition_epoch != answer.asked_partition_epoch) return;
     switch (answer.error) {
         case ErrorCode::none:
+            // A replica that has left may be an eligible leader now, and the response does not say so.
+            if (answer.isr.size() < isr_.size()) awaited_replicas_ = 0;
             isr_ = answer.isr;
             forget_fetches_outside_isr();
             partition_epoch_ = answer.partition_epoch;

@@ -272,5 +272,20 @@ TEST_F(FollowersTest, OldMetadataDoesNotUndoAnAnswer) {
     EXPECT_TRUE(followers.has_enough(2));
 }
 
+TEST_F(FollowersTest, ReplicasThatAMoveAddsCountOnlyAfterOneHasLeftAgain) {
+    Assignment moving = three({NodeId(1)});
+    moving.awaited_replicas = 2;
+    followers.lead(moving, log_end, now);
+    EXPECT_TRUE(followers.has_enough(2));
+    fetch(2, 100);
+    ASSERT_TRUE(change());
+    followers.on_answer({.partition_epoch = 1, .isr = {NodeId(1), NodeId(2)}});
+    EXPECT_TRUE(followers.has_enough(2));
+    brokers.erase(NodeId(2));
+    ASSERT_TRUE(change());
+    followers.on_answer({.asked_partition_epoch = 1, .partition_epoch = 2, .isr = {NodeId(1)}});
+    EXPECT_FALSE(followers.has_enough(2)) << "the controller may elect replica 2";
+}
+
 }  // namespace
 }  // namespace moldau::replication
