@@ -103,9 +103,17 @@ Task<Result<>> Node::Life::join() {
     }
     const metadata::Image& image = *views_[shard_.index()].image;
     const metadata::ConfigView settings(image, options_.id, options_.file);
-    if (!image.acls.empty() && settings.broker_value("authorizer.class.name")->empty())
-        log::warn("the cluster has {}, but authorizer.class.name is not set: everybody is allowed everything",
-                  counted(image.acls.size(), "ACL"));
+    if (image.acls.empty() || !settings.broker_value("authorizer.class.name")->empty()) co_return Result<>{};
+    // One node without the setting would be a way around the ACLs that the others enforce.
+    const bool has_other_nodes = image.brokers.size() > 1 || image.controllers.size() > 1 || !options_.is_broker;
+    if (has_other_nodes && !options_.file.contains("authorizer.class.name"))
+        co_return fail(Errc::invalid,
+                       fmt::format("the cluster has {}, but this node's file lacks authorizer.class.name, so the node "
+                                   "would allow everybody everything. Copy the setting from the other nodes. To "
+                                   "ignore the ACLs, set it to an empty value",
+                                   counted(image.acls.size(), "ACL")));
+    log::warn("the cluster has {}, but authorizer.class.name is not set: everybody is allowed everything",
+              counted(image.acls.size(), "ACL"));
     co_return Result<>{};
 }
 
