@@ -1,5 +1,7 @@
 #include "reassignment_control.h"
 
+#include <moldau/base/plural.h>
+
 #include "api_error.h"
 #include "assignment.h"
 #include "leadership.h"
@@ -57,9 +59,20 @@ struct Reassignments {
             if (auto error = check_rules(topic_rules, {.name = topic, .replicas = {replicas.size()}}); error.is_error())
                 return error;
         const std::vector<NodeId> original = without(partition.replicas, partition.adding_replicas);
+        if (replicas.size() < std::min(factor, original.size()))
+            if (auto error = check_min_in_sync_is_left(topic, replicas.size()); error.is_error()) return error;
         begin_reassignment(state.image(), partition, replicas);
         keep_original_order(state.image(), partition, original);
         return {};
+    }
+
+    ApiError check_min_in_sync_is_left(std::string_view topic, std::size_t replicas) const {
+        const auto wanted = metadata::parse_integer(*config.topic_value(std::string(topic), "min.insync.replicas"));
+        if (std::cmp_greater_equal(replicas, wanted)) return {};
+        return {ErrorCode::invalid_replication_factor,
+                fmt::format("The partition would keep {0}, but min.insync.replicas is {1}. To accept that, first run "
+                            "'moldau topic alter {2} --add min.insync.replicas={3}'.",
+                            counted(replicas, "replica"), wanted, topic, replicas)};
     }
 
     ApiError cancel(Partition& partition, Election election) const {

@@ -189,7 +189,7 @@ def replica(stack, rounds):
     await_release(cluster.node(1).data / "t-0")
     for _ in range(rounds):
         seconds = timed(site.run, "partition", "move", "t", "--replicas", "1,2", "--execute")
-        site.run("partition", "move", "t", "--replicas", "1", "--execute")
+        site.run("partition", "move", "t", "--replicas", "1", "--fewer-replicas", "--execute")
         yield "Moldau", {"new replica of 2 GB in sync, s": seconds}
 
 

@@ -115,6 +115,7 @@ class GrowthTest(rig.FaultTest):
         plan = self.cluster.directory / "plan.json"
         plan.write_text(self.moldau("partition", "move", "placed:1", "--replicas", "1,2", "-o", "json").stdout)
         self.moldau("partition", "move", "--from-file", plan, "--execute")
+        self.moldau("topic", "alter", "placed", "--add", "min.insync.replicas=1")
         self.moldau("topic", "alter", "placed", "--replication-factor", 1, "--execute")
         processes.wait_until(lambda: self.replicas_of("placed") == [[3], [1]], "single replicas")
         self.assertIn("no broker 9", self.moldau("partition", "move", "placed", "--replicas", 9, check=False).stderr)

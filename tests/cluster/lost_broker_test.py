@@ -120,7 +120,8 @@ class LostBrokerTest(unittest.TestCase):
         self.cluster.wait_until_in_sync()
         for topic in histories:
             self.assertEqual(self.site.read(topic), ["first", "last"], topic)
-            self.site.run("partition", "move", f"{topic}:0", "--replicas", 2, "--execute")
+            self.site.run("topic", "alter", topic, "--add", "min.insync.replicas=1")
+            self.site.run("partition", "move", f"{topic}:0", "--replicas", 2, "--fewer-replicas", "--execute")
             processes.wait_until(lambda topic=topic: self.cluster.wait_for_leader(topic).id == 2, "the move")
             self.assertEqual(self.site.read(topic), ["first", "last"], topic)
 

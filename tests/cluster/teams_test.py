@@ -87,7 +87,8 @@ class TeamsTest(unittest.TestCase):
         site.run("rule", "set", "safe", "--replicas", "2..")
         site.run("partition", "move", "old", "--replicas", 2, "--execute")
         site.run("partition", "move", "old", "--replicas", "2,1", "--execute")
-        self.assertIn("rule 'safe'", site.rejects("partition", "move", "old", "--replicas", 2, "--execute"))
+        shrinking = ("partition", "move", "old", "--replicas", 2, "--fewer-replicas", "--execute")
+        self.assertIn("rule 'safe'", site.rejects(*shrinking))
 
     def test_schemas_of_another_node_pass_at_once_and_are_deferred_without_it(self):
         registry = Registry(processes.free_ports(1)[0])

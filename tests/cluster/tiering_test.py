@@ -267,7 +267,7 @@ class EndingTest(unittest.TestCase):
         return tiers.segment_bases(self.cluster.node(node).data / "t-0")[0]
 
     def move(self, replicas):
-        self.site.run("partition", "move", "t", "--replicas", replicas, "--execute")
+        self.site.run("partition", "move", "t", "--replicas", replicas, "--fewer-replicas", "--execute")
         self.cluster.wait_until_in_sync()
 
     def lead(self, replicas):

@@ -110,7 +110,7 @@ remote restore --config {folder}/store.properties --topics tiered --as restored 
 ON_TWO_NODES = """
 topic create t --partitions 2
 partition move t:0 --replicas 2,1 --execute
-partition move t:0 --replicas 2
+partition move t:0 --replicas 1,2
 partition moves
 partition cancel t
 partition elect
@@ -119,7 +119,8 @@ cluster quorum add-controller --config {second}
 cluster quorum remove-controller 2
 cluster balance --execute
 cluster drain 2 --undo
-partition move t --replicas 1 --execute
+topic alter t --add min.insync.replicas=1
+partition move t --replicas 1 --fewer-replicas --execute
 cluster drain 2
 cluster decommission 2 --execute
 """

@@ -94,7 +94,7 @@ class Rounds:
         elif kind == "brokers":
             # With three nodes, a replica must leave before it can be copied again.
             topic, order = draw.choice(self._workload.topics), draw.sample("123", 3)
-            self._move(topic, "--replicas", ",".join(order[:2]))
+            self._move(topic, "--replicas", ",".join(order[:2]), "--fewer-replicas")
             move = (topic, "--replicas", ",".join(order))
         else:
             return None, True

@@ -47,6 +47,8 @@ void define_move(CLI::App& partition, Plan& plan) {
                     "Read the moves from a JSON file in the format of kafka-reassign-partitions")
         ->type_name("FILE")
         ->excludes(topics);
+    command.add_flag("--fewer-replicas", asked->allows_fewer_replicas,
+                     "Let a list of brokers be shorter than the partition's present one");
     auto within = std::make_shared<DirectoryMove>();
     auto* broker = add_broker_id(command, "--broker", within->broker,
                                  "Move replicas between the log directories of this broker; needs --log-dir");

@@ -23,7 +23,7 @@ using runtime::Task;
 
 namespace {
 
-using Targets = std::map<TopicPartition, BrokerIds>;
+using Targets = MoveTargets;
 
 Task<Outcome<Targets>> read_targets(OnlineWorld& world, std::string path) {
     constexpr std::uint64_t max_file_bytes = std::uint64_t{256} << 20;
@@ -115,15 +115,7 @@ Task<Outcome<TopicPartitionSet>> cancel_disk_moves(Session& session, const Topic
 MoveTask run_move_command(const Context& context, const PartitionMove& asked) {
     CLI_CO_TRY(cluster, co_await fetch_layout(context.session));
     CLI_CO_TRY(targets, co_await find_targets(context, asked, cluster.layout));
-    Moves moves;
-    for (const auto& [name, replicas] : targets) {
-        const LayoutPartition* partition = cluster.layout.find(name);
-        if (partition == nullptr)
-            co_return failed(FailureKind::not_found, fmt::format("there is no {}", to_text(name)));
-        if (replicas != partition->replicas) moves[name] = {partition->replicas, replicas, partition->size_bytes};
-    }
-    if (const Result<> checked = check_moves(cluster.layout, moves); !checked)
-        co_return failed(FailureKind::other, checked.error().message);
+    CLI_CO_TRY(moves, moves_to(cluster.layout, targets, asked.allows_fewer_replicas));
     show_plan(context, cluster, moves, asked.options);
     if (!asked.options.execute) co_return Outcome<>();
     co_return co_await execute_moves(context, cluster, moves, asked.options);

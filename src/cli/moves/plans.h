@@ -27,6 +27,7 @@ struct PartitionMove {
     BrokerIds replicas;
     NodeId from = no_node;
     NodeId to = no_node;
+    bool allows_fewer_replicas = false;
     MoveOptions options;
 };
 

@@ -51,4 +51,24 @@ Result<> check_moves(const Layout& layout, const Moves& moves) {
     return {};
 }
 
+Outcome<Moves> moves_to(const Layout& layout, const MoveTargets& targets, bool allows_fewer_replicas) {
+    Moves moves;
+    for (const auto& [name, replicas] : targets) {
+        const LayoutPartition* partition = layout.find(name);
+        if (partition == nullptr) return failed(FailureKind::not_found, fmt::format("there is no {}", to_text(name)));
+        if (replicas.empty()) return failed(FailureKind::invalid, to_text(name) + " needs at least one replica");
+        if (replicas.size() < partition->replicas.size() && !allows_fewer_replicas)
+            return failed(
+                FailureKind::other,
+                fmt::format("{} has {} replicas, and would keep {}. List all its brokers. To remove replicas, "
+                            "change the topic's replication factor, or use 'moldau partition move "
+                            "--fewer-replicas'",
+                            to_text(name), partition->replicas.size(), replicas.size()));
+        if (replicas != partition->replicas) moves[name] = {partition->replicas, replicas, partition->size_bytes};
+    }
+    if (const Result<> checked = check_moves(layout, moves); !checked)
+        return failed(FailureKind::other, checked.error().message);
+    return moves;
+}
+
 }  // namespace moldau::client

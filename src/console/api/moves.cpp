@@ -13,7 +13,7 @@
 namespace moldau::console {
 namespace {
 
-using MoveTargets = std::map<client::TopicPartition, client::BrokerIds>;
+using client::MoveTargets;
 
 Json& write_move(Json& json, const client::TopicPartition& partition, const client::Move& move) {
     write_nodes(write_nodes(write_partition(json, partition), "from", move.from), "to", move.to);
@@ -31,20 +31,6 @@ MoveTargets move_targets_of(Input& input) {
     for (Input& move : input.objects("moves"))
         targets[{move.text("topic"), move.index("partition")}] = brokers_of(move, "to");
     return targets;
-}
-
-client::Outcome<client::Moves> checked_moves(const client::Layout& layout, const MoveTargets& targets) {
-    client::Moves moves;
-    for (const auto& [name, replicas] : targets) {
-        const client::LayoutPartition* partition = layout.find(name);
-        if (partition == nullptr) return client::failed(client::FailureKind::not_found, "there is no " + to_text(name));
-        if (replicas.empty())
-            return client::failed(client::FailureKind::invalid, to_text(name) + " needs at least one replica");
-        if (replicas != partition->replicas) moves[name] = {partition->replicas, replicas, partition->size_bytes};
-    }
-    if (const Result<> checked = client::check_moves(layout, moves); !checked)
-        return client::failed(client::FailureKind::other, checked.error().message);
-    return moves;
 }
 
 client::Outcome<client::Moves> planned_moves(const client::Layout& layout, const client::PlanGoals& goals) {
@@ -144,7 +130,8 @@ Reply plan_moves(Call& call) {
     const MoveTargets targets = move_targets_of(call.input);
     MOLDAU_CO_CHECK(call.input.check());
     MOLDAU_CO_TRY(cluster, co_await client::fetch_layout(call.session));
-    MOLDAU_CO_TRY(moves, goal == given ? checked_moves(cluster.layout, targets) : planned_moves(cluster.layout, goals));
+    MOLDAU_CO_TRY(
+        moves, goal == given ? client::moves_to(cluster.layout, targets, false) : planned_moves(cluster.layout, goals));
     Json json;
     json.begin_object().key("moves").begin_array();
     for (const auto& [name, move] : moves) write_move(json.begin_object(), name, move).end_object();
@@ -155,10 +142,11 @@ Reply plan_moves(Call& call) {
 Reply start_moves(Call& call) {
     client::Session& session = call.session;
     const MoveTargets targets = move_targets_of(call.input);
+    const bool allows_fewer_replicas = call.input.flag("fewer_replicas");
     const auto throttle = call.input.optional_integer("throttle", 1, Input::max_int64);
     MOLDAU_CO_CHECK(call.input.check());
     MOLDAU_CO_TRY(cluster, co_await client::fetch_layout(session));
-    MOLDAU_CO_TRY(planned, checked_moves(cluster.layout, targets));
+    MOLDAU_CO_TRY(planned, client::moves_to(cluster.layout, targets, allows_fewer_replicas));
     const client::Moves all = client::with_running(planned, cluster.running);
     if (throttle) MOLDAU_CO_CHECK(co_await client::throttle_moves(session, all, static_cast<std::size_t>(*throttle)));
     const auto refusals = co_await client::change_moves(session, planned, client::MoveChange::start);

@@ -8,6 +8,7 @@
 
 #include <moldau/base/result.h>
 #include <moldau/client/admin/layout.h>
+#include <moldau/client/failure.h>
 
 namespace moldau::client {
 
@@ -25,5 +26,11 @@ Result<Moves> plan_moves(const Layout& layout, const PlanGoals& goals);
 
 /// Checks that the cluster accepts the moves and can complete them. Errc::invalid names the first obstacle.
 Result<> check_moves(const Layout& layout, const Moves& moves);
+
+using MoveTargets = std::map<TopicPartition, BrokerIds>;
+
+/// Returns the checked moves that give the partitions these brokers. A short list is more often a slip than a wish, so
+/// it is rejected unless `allows_fewer_replicas`.
+Outcome<Moves> moves_to(const Layout& layout, const MoveTargets& targets, bool allows_fewer_replicas);
 
 }  // namespace moldau::client

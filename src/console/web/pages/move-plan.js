@@ -40,9 +40,10 @@ function planView({ moves, brokers }) {
 }
 
 /**
- * @param {{ title: string, fields?: HTMLElement, goal: () => object }} options without fields, the plan is made at once
+ * @param {{ title: string, fields?: HTMLElement, goal: () => object, setsReplicas?: boolean }} options without fields, the plan is
+ *   made at once; setsReplicas: the user has named the number of replicas, so the plan may remove some
  */
-export function openPlan({ title, fields, goal }) {
+export function openPlan({ title, fields, goal, setsReplicas = false }) {
   const preview = h('div', { class: 'stack', hidden: true });
   const throttle = input('throttle', { type: 'number', min: 0.001, step: 'any', placeholder: 'No limit' });
   const throttleField = field('Throttle in MiB/s', throttle, 'For each broker. It stays until you finish or cancel the moves.');
@@ -71,7 +72,9 @@ export function openPlan({ title, fields, goal }) {
     return false;
   };
   const start = async () => {
-    await post('moves/start', { moves, throttle: throttle.value ? Math.round(throttle.valueAsNumber * 2 ** 20) : null });
+    await post('moves/start', {
+      moves, fewer_replicas: setsReplicas, throttle: throttle.value ? Math.round(throttle.valueAsNumber * 2 ** 20) : null,
+    });
     toast(`Started ${plural(moves.length, 'move')}.`);
     go(['moves']);
   };

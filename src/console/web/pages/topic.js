@@ -109,6 +109,7 @@ function changeReplicas({ name, replicas }) {
     title: `Change the replicas of ${name}`,
     fields: field('Replicas of each partition', wanted),
     goal: () => ({ goal: 'replication', topic: name, replicas: wanted.value }),
+    setsReplicas: true,
   });
 }
 
