@@ -17,7 +17,8 @@ constexpr auto log_config_rows = std::to_array<ConfigDef>({
     {"cordoned.log.dirs", list, "", elements(), medium, per_broker, works,
      "Log directories that take no new replicas, or * for all. Needs metadata.version 4.3 or later."},
     {"default.replication.factor", integer, "1", any, medium, read_only, works,
-     "Replication factor of a topic that is created without one."},
+     "Replication factor of a topic that is created without one. If no node sets it, a topic gets a replica on each "
+     "broker, up to three."},
     {"follower.fetch.last.tiered.offset.enable", boolean, "true", any, medium, cluster_wide, works,
      "Whether an empty replica skips all records that are in remote storage, not only those that its leader lacks."},
     {"follower.replication.throttled.rate", long_integer, "9223372036854775807", at_least(0), medium, cluster_wide,
@@ -118,7 +119,8 @@ constexpr auto log_config_rows = std::to_array<ConfigDef>({
     {"message.max.bytes", integer, "1048588", at_least(0), high, cluster_wide, works,
      "Largest batch that is accepted, after compression."},
     {"min.insync.replicas", integer, "1", at_least(1), high, cluster_wide, works,
-     "Replicas that must be in sync, the leader included, for a partition to accept records with acks=all."},
+     "Replicas that must be in sync, the leader included, for a partition to accept records with acks=all. "
+     "If nobody sets it, the controller raises it to 2 once topics get three replicas."},
     {"moldau.address.cache.ms", integer, "60000", at_least(0), low, read_only, works,
      "How long the controller waits before it returns leadership to a broker whose host name has a new address. "
      "Clients cache the old address."},
@@ -152,6 +154,8 @@ constexpr auto log_config_rows = std::to_array<ConfigDef>({
      "kafka_exporter itself."},
     {"moldau.metrics.kafka.names", boolean, "false", any, medium, cluster_wide, works,
      "Whether /metrics also has the series of Kafka's JMX exporter and of kafka_exporter."},
+    {"moldau.min.insync.replicas.chosen", boolean, nullptr, any, low, cluster_wide, works,
+     "Set by the controller when you set min.insync.replicas=1 for all brokers, so that it does not raise that value."},
     {"moldau.mirror.allowed.hosts", list, "", elements(), medium, read_only, works,
      "Source brokers that a mirror may contact if it has no file in moldau.mirror.config.dir, as host or host:port; * "
      "stands for any characters."},

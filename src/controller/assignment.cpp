@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <moldau/metadata/directories.h>
+
 #include "placement.h"
 
 #include "partition_change.h"
@@ -64,6 +66,7 @@ void add_eligible_leaders(const metadata::Image& image, std::int32_t min_in_sync
 }
 
 std::expected<std::vector<metadata::Partition>, ApiError> placed_partitions(const metadata::Image& image,
+                                                                            std::span<const NodeId> expected,
                                                                             std::int32_t count,
                                                                             std::int32_t replication_factor,
                                                                             const RandomBits& random) {
@@ -72,7 +75,7 @@ std::expected<std::vector<metadata::Partition>, ApiError> placed_partitions(cons
             ApiError{ErrorCode::invalid_replication_factor,
                      fmt::format("Unable to replicate the partition {} time(s): {}", replication_factor, why)});
     };
-    auto placed = place_replicas(image, count, replication_factor, random);
+    auto placed = place_replicas(image, expected, count, replication_factor, random);
     if (!placed) return refuse(placed.error().message);
     std::vector<metadata::Partition> partitions;
     for (std::vector<NodeId>& replicas : *placed) {

@@ -3,6 +3,7 @@
 
 #include <expected>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include <moldau/controller/controller.h>
@@ -25,8 +26,9 @@ std::optional<metadata::Partition> new_partition(const metadata::Image& image, s
 /// They lack nothing, and otherwise the loss of the leader's volume would stop the empty partition.
 void add_eligible_leaders(const metadata::Image& image, std::int32_t min_in_sync, metadata::Partition& partition);
 
-/// Partitions on brokers that the placer chooses.
+/// Partitions on brokers that the placer chooses. `expected` as in place_replicas.
 std::expected<std::vector<metadata::Partition>, ApiError> placed_partitions(const metadata::Image& image,
+                                                                            std::span<const NodeId> expected,
                                                                             std::int32_t count,
                                                                             std::int32_t replication_factor,
                                                                             const RandomBits& random);

@@ -3,9 +3,11 @@
 #include <algorithm>
 
 #include <moldau/metadata/mirrors.h>
+#include <moldau/metadata/replication_defaults.h>
 
 #include "api_error.h"
 #include "leadership.h"
+#include "min_in_sync.h"
 #include "mirror_control.h"
 #include "replicas.h"
 
@@ -189,6 +191,15 @@ Steps ClusterControl::withdraw_stale() const {
     co_yield withdraw(image, config, stale, avoided, is_serving());
 }
 
+bool ClusterControl::raises_min_in_sync(const BrokerRegistration& broker) const {
+    const std::string* value = image.find_config({metadata::ResourceType::broker, ""}, metadata::min_in_sync_key);
+    if (value != nullptr && *value != "1") return false;  // the usual case needs no look at each broker
+    // While another broker is down, partitions may have a single replica in sync, and would stop.
+    const auto is_up = [&broker](const auto& each) { return each.first == broker.id || each.second.active(); };
+    return (image.topics_by_id.empty() || std::ranges::all_of(image.brokers, is_up)) &&
+           metadata::ReplicationDefaults(image, config.file(), context.voters).is_min_in_sync_too_low();
+}
+
 // No fenced broker may lead, and nothing would make the next controller complete the elections. So all come together.
 Steps ClusterControl::unfence(const BrokerRegistration& broker) const {
     co_yield Grouping::together;
@@ -269,6 +280,7 @@ bool ClusterControl::is_routine(const protocol::BrokerHeartbeatRequest& request)
     if (check_broker_epoch(image, request.broker_id, request.broker_epoch) != ErrorCode::none) return true;
     const BrokerRegistration& broker = *image.find_broker(request.broker_id);
     if (request.want_shut_down || broker.in_controlled_shutdown) return false;
+    if (!broker.fenced && raises_min_in_sync(broker)) return false;
     return newly_offline(broker, request.offline_log_dirs).empty() && !cordon_directories(broker, request) &&
            next_state(broker, request) == (broker.fenced ? State::fenced : State::unfenced);
 }
@@ -282,6 +294,7 @@ Steps ClusterControl::heartbeat(const protocol::BrokerHeartbeatRequest& request,
     const State state = next_state(broker, request);
     const bool is_fenced = state == State::fenced || state == State::may_stop;
     if (is_fenced && !broker.fenced) co_yield fence(broker);
+    if (state == State::unfenced && raises_min_in_sync(broker)) co_yield raise_min_in_sync(image);
     if (state == State::unfenced && broker.fenced) co_yield unfence(broker);
     if (state == State::hands_over) co_yield hand_over(broker);
     co_yield take_directories_offline(broker, newly_offline(broker, request.offline_log_dirs), state);

@@ -48,6 +48,8 @@ struct ClusterControl {
                                const protocol::BrokerRegistrationRequest& next) const;
     /// Tells which brokers are unfenced and were heard of since this controller is active.
     std::function<bool(NodeId)> is_serving() const;
+    /// Returns whether the cluster's min.insync.replicas is to be raised at a heartbeat that leaves `broker` unfenced.
+    bool raises_min_in_sync(const metadata::BrokerRegistration& broker) const;
     Steps unfence(const metadata::BrokerRegistration& broker) const;
     Steps hand_over(const metadata::BrokerRegistration& broker) const;
     Steps take_directories_offline(const metadata::BrokerRegistration& broker, std::vector<Uuid> lost,

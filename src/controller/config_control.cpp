@@ -10,9 +10,11 @@
 #include <moldau/metadata/enforced_settings.h>
 #include <moldau/metadata/image_builder.h>
 #include <moldau/metadata/mirrors.h>
+#include <moldau/metadata/replication_defaults.h>
 #include <moldau/metadata/tables.h>
 #include <moldau/metadata/tiered_topics.h>
 
+#include "min_in_sync.h"
 #include "mirror_control.h"
 #include "partition_change.h"
 #include "protection_check.h"
@@ -26,7 +28,7 @@ using protocol::ErrorCode;
 
 namespace {
 
-constexpr std::string_view min_in_sync_key = "min.insync.replicas";
+using metadata::min_in_sync_key;
 
 std::string_view name_of(ConfigOperation operation) {
     return operation == ConfigOperation::append ? "APPEND" : "SUBTRACT";
@@ -301,6 +303,7 @@ Steps alter_all(const metadata::Image& image, const metadata::ConfigView& config
         result.resource_name = resource.resource_name.owned();
         co_yield settings_effort;
     }
+    note_chosen_min_in_sync(image, records);
     clear_eligible_leaders(image, records);
     if (!request.validate_only && std::ranges::any_of(records, clears_all_topics))
         co_yield clear_most_eligible_leaders(image);

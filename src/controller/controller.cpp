@@ -98,13 +98,16 @@ Result<> Controller::replay(const protocol::MetadataRecord& record, Offset offse
 Steps Controller::decide(const protocol::CreateTopicsRequest& request, protocol::CreateTopicsResponse& response,
                          Context context) {
     const Frozen state(*this);
-    co_yield TopicControl{state.image, state.config, context}.create(request, response);
+    // GCC 16 miscompiles the default member initializer of a temporary in a co_yield.
+    const TopicControl topics{state.image, state.config, context};
+    co_yield topics.create(request, response);
 }
 
 Steps Controller::decide(const protocol::DeleteTopicsRequest& request, protocol::DeleteTopicsResponse& response,
                          Context context) {
     const Frozen state(*this);
-    co_yield TopicControl{state.image, state.config, context}.remove(request, response);
+    const TopicControl topics{state.image, state.config, context};
+    co_yield topics.remove(request, response);
 }
 
 Outcome<protocol::CreatePartitionsResponse> Controller::handle(const protocol::CreatePartitionsRequest& request,
@@ -203,8 +206,7 @@ std::optional<std::int64_t> Controller::next_session_deadline_ms() const {
     return next->second;
 }
 
-bool Controller::is_routine(const protocol::BrokerHeartbeatRequest& request) const {
-    const Context context;  // the answer needs neither time nor random numbers
+bool Controller::is_routine(const protocol::BrokerHeartbeatRequest& request, const Context& context) const {
     return ClusterControl{image(), config(), *sessions_, context}.is_routine(request);
 }
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <map>
 
+#include <moldau/metadata/directories.h>
+
 namespace moldau::controller {
 
 namespace {
@@ -53,8 +55,10 @@ struct Rack {
 
 class StripedPlacer {
  public:
-    StripedPlacer(const metadata::Image& image, const RandomBits& random) : random_(random) {
+    StripedPlacer(const metadata::Image& image, std::span<const NodeId> expected, const RandomBits& random)
+        : random_(random), brokers_(expected.size()) {
         std::map<std::optional<std::string>, Rack> racks;
+        for (const NodeId id : expected) racks[std::nullopt].fenced.add(id);
         for (const auto& [id, broker] : image.brokers) {
             if (is_cordoned(broker)) continue;
             Rack& rack = racks[broker.rack];
@@ -125,9 +129,12 @@ class StripedPlacer {
 
 }  // namespace
 
-Result<std::vector<std::vector<NodeId>>> place_replicas(const metadata::Image& image, std::int32_t partitions,
-                                                        std::int32_t replication_factor, const RandomBits& random) {
-    StripedPlacer placer(image, random);
+Result<std::vector<std::vector<NodeId>>> place_replicas(const metadata::Image& image, std::span<const NodeId> expected,
+                                                        std::int32_t partitions, std::int32_t replication_factor,
+                                                        const RandomBits& random) {
+    // A topic that the registered brokers can hold does not wait for another one.
+    if (std::cmp_less_equal(replication_factor, image.brokers.size())) expected = {};
+    StripedPlacer placer(image, expected, random);
     if (replication_factor <= 0) {
         return fail(
             Errc::invalid,
@@ -148,13 +155,6 @@ Result<std::vector<std::vector<NodeId>>> place_replicas(const metadata::Image& i
         assignments.push_back(placer.place(static_cast<std::size_t>(replication_factor)));
     }
     return assignments;
-}
-
-bool is_cordoned(const metadata::BrokerRegistration& broker) {
-    if (!broker.cordoned_log_dirs || broker.log_dirs.empty()) return false;
-    return std::ranges::all_of(broker.log_dirs, [&](const Uuid& directory) {
-        return std::ranges::count(*broker.cordoned_log_dirs, directory) > 0;
-    });
 }
 
 Uuid directory_of_new_replica(const metadata::Image& image, NodeId id) {

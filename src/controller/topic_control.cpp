@@ -171,11 +171,15 @@ class TopicCreation {
         if (topic_.num_partitions < -1 || topic_.num_partitions == 0) {
             return {ErrorCode::invalid_partitions, "Number of partitions was set to an invalid non-positive value."};
         }
-        const metadata::BrokerConfig defaults = control_.config.broker();
-        const std::int32_t count = topic_.num_partitions == -1 ? defaults.num_partitions : topic_.num_partitions;
-        const std::int16_t factor =
-            topic_.replication_factor == -1 ? defaults.default_replication_factor : topic_.replication_factor;
-        auto placed = placed_partitions(control_.image, count, factor, control_.context.random);
+        const metadata::ReplicationDefaults& defaults = control_.defaults;
+        const std::int32_t count =
+            topic_.num_partitions == -1 ? control_.config.broker().num_partitions : topic_.num_partitions;
+        const bool takes_default = topic_.replication_factor == -1;
+        const std::int16_t factor = takes_default ? defaults.factor() : topic_.replication_factor;
+        auto placed =
+            placed_partitions(control_.image, defaults.expected_brokers(), count, factor, control_.context.random);
+        if (!placed && takes_default && defaults.expects_three_brokers())
+            *placed.error().message += " Start the other brokers, or set default.replication.factor to their number.";
         if (!placed) return std::move(placed).error();
         for (std::size_t i = 0; i < placed->size(); ++i) {
             partitions_[PartitionIndex(static_cast<std::int32_t>(i))] = std::move((*placed)[i]);
@@ -411,8 +415,8 @@ ApiError add_partitions_to(const TopicControl& control, const metadata::TopicRul
             partitions.push_back(*std::move(partition));
         }
     } else {
-        auto placed = placed_partitions(control.image, additional, static_cast<std::int32_t>(replication_factor),
-                                        control.context.random);
+        auto placed = placed_partitions(control.image, control.defaults.expected_brokers(), additional,
+                                        static_cast<std::int32_t>(replication_factor), control.context.random);
         if (!placed) return std::move(placed).error();
         partitions = *std::move(placed);
     }

@@ -2,6 +2,7 @@
 // Topics and partitions: create, delete, add.
 
 #include <moldau/controller/controller.h>
+#include <moldau/metadata/replication_defaults.h>
 
 namespace moldau::controller {
 
@@ -12,6 +13,7 @@ struct TopicControl {
     const metadata::Image& image;
     const metadata::ConfigView& config;
     const Context& context;
+    const metadata::ReplicationDefaults defaults{image, config.file(), context.voters};
 
     Steps create(const protocol::CreateTopicsRequest& request, protocol::CreateTopicsResponse& response) const;
     Steps remove(const protocol::DeleteTopicsRequest& request, protocol::DeleteTopicsResponse& response) const;

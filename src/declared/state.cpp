@@ -8,6 +8,7 @@
 #include <moldau/config/rule_keys.h>
 #include <moldau/declared/state.h>
 #include <moldau/metadata/enforced_settings.h>
+#include <moldau/metadata/replication_defaults.h>
 #include <moldau/metadata/tiered_topics.h>
 #include <moldau/metadata/topic_name.h>
 
@@ -42,7 +43,8 @@ bool is_transient_setting(std::string_view name) {
     const bool is_throttle =
         name.ends_with(".replication.throttled.rate") || name.ends_with(".replication.throttled.replicas");
     return (is_throttle && !metadata::is_rule_key(name)) || name == metadata::drained_brokers_key ||
-           name == "moldau.balance.paused" || name == metadata::clone_key || name == metadata::backup_owner_key;
+           name == "moldau.balance.paused" || name == metadata::clone_key || name == metadata::backup_owner_key ||
+           name == metadata::min_in_sync_chosen_key;
 }
 
 }  // namespace moldau::declared

@@ -6,6 +6,7 @@
 #include <moldau/base/number.h>
 #include <moldau/client/admin/acl_patterns.h>
 #include <moldau/declared/state_writer.h>
+#include <moldau/metadata/replication_defaults.h>
 
 #include "spelling.h"
 #include "yaml_text.h"
@@ -36,10 +37,19 @@ std::string yaml_setting(std::string_view value) {
     return is_typed ? std::string(value) : yaml_text(value);
 }
 
+/// A small cluster has min.insync.replicas=1 by itself. In a file, that would lower the value of a larger one.
+SettingStates without_automatic_minimum(SettingStates settings) {
+    const auto minimum = settings.find(std::string(metadata::min_in_sync_key));
+    if (minimum != settings.end() && minimum->second.value == "1" &&
+        !settings.contains(std::string(metadata::min_in_sync_chosen_key)))
+        settings.erase(minimum);
+    return settings;
+}
+
 class StateWriter {
  public:
     std::string write(const ClusterState& state) {
-        if (state.config && !write_settings("", *state.config)) line("config: {{}}");
+        if (state.config && !write_settings("", without_automatic_minimum(*state.config))) line("config: {{}}");
         write_list("topics", state.topics, &StateWriter::write_topic);
         write_list("groups", state.groups, &StateWriter::write_group);
         write_list("acls", group_operations(state.acls), &StateWriter::write_acl);

@@ -18,4 +18,11 @@ bool is_online(const BrokerRegistration& broker, const Uuid& directory) {
     return broker.log_dirs.empty() || std::ranges::count(broker.log_dirs, directory) > 0;
 }
 
+bool is_cordoned(const BrokerRegistration& broker) {
+    if (!broker.cordoned_log_dirs || broker.log_dirs.empty()) return false;
+    return std::ranges::all_of(broker.log_dirs, [&](const Uuid& directory) {
+        return std::ranges::count(*broker.cordoned_log_dirs, directory) > 0;
+    });
+}
+
 }  // namespace moldau::metadata

@@ -66,6 +66,7 @@ struct Context {
     Offset next_offset{0};    ///< that the first record of this decision will get
     RandomBits random;
     std::int16_t kraft_version = 0;  ///< raft keeps this feature, not the image
+    std::vector<NodeId> voters = {};  ///< of the metadata quorum
 };
 
 template <class Response>
@@ -187,7 +188,7 @@ class Controller {
     /// have to wait. A heartbeat with an old epoch renews nothing.
     void touch(NodeId broker, BrokerEpoch epoch, std::int64_t now_ms);
     /// Returns whether the heartbeat would change no metadata, and its response does not depend on any partition.
-    bool is_routine(const protocol::BrokerHeartbeatRequest& request) const;
+    bool is_routine(const protocol::BrokerHeartbeatRequest& request, const Context& context = {}) const;
     /// Returns when the next session of an unfenced broker ends; nullopt if all brokers are fenced.
     std::optional<std::int64_t> next_session_deadline_ms() const;
     /// Returns the unfenced broker whose session has ended first, if one has ended by `now_ms`.

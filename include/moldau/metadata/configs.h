@@ -180,6 +180,7 @@ class ConfigView {
     std::optional<std::string> topic_value(const std::string& topic, std::string_view key) const;
 
     NodeId node() const { return node_; }
+    const Properties& file() const { return file_; }
 
     /// The same node at another image, which must outlive the view.
     ConfigView at(const Image& image) const { return {image, node_, file_}; }

@@ -25,4 +25,7 @@ inline bool is_given_up(const Uuid& directory) {
 /// counts as online.
 bool is_online(const BrokerRegistration& broker, const Uuid& directory);
 
+/// Returns whether the broker takes no new replicas, because all of its log directories are cordoned.
+bool is_cordoned(const BrokerRegistration& broker);
+
 }  // namespace moldau::metadata

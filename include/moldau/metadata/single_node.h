@@ -11,6 +11,9 @@
 
 namespace moldau::metadata {
 
+/// Returns how many controllers the settings of a node name.
+std::size_t configured_controllers(const Properties& file);
+
 /// Returns whether the settings of a node tell of others: it is broker or controller alone, or there are several
 /// controllers.
 bool expects_other_nodes(const Properties& file);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include <moldau/base/number.h>
 #include <moldau/base/plural.h>
 #include <moldau/client/admin/acls.h>
 #include <moldau/client/admin/topics.h>
@@ -11,6 +12,7 @@
 #include <moldau/declared/broker_requests.h>
 #include <moldau/declared/present_state.h>
 #include <moldau/metadata/mirrors.h>
+#include <moldau/metadata/replication_defaults.h>
 #include <moldau/protocol/messages/metadata.h>
 
 #include "restore/steps.h"
@@ -160,6 +162,12 @@ Task<Outcome<>> restore_group(GroupClient& groups, const std::string& id, bool i
     co_return Outcome<>();
 }
 
+std::int32_t minimum_in_sync_of(const declared::ClusterState& state) {
+    if (!state.config) return 1;
+    const auto found = state.config->find(std::string(metadata::min_in_sync_key));
+    return found == state.config->end() ? 1 : parse_number<std::int32_t>(found->second.value.value_or("")).value_or(1);
+}
+
 }  // namespace
 
 Task<Outcome<>> restore_settings(const RestoreContext& context, declared::ClusterState settings, RestorePlan& plan) {
@@ -174,10 +182,9 @@ Task<Outcome<>> restore_settings(const RestoreContext& context, declared::Cluste
         }
     }
     MOLDAU_CO_TRY(present, co_await declared::fetch_declared_sections(context.session, wanted));
-    // Each new cluster has this setting, so its lowest value counts as absent.
-    if (present.config)
-        std::erase_if(*present.config,
-                      [](const auto& each) { return each.first == "min.insync.replicas" && each.second.value == "1"; });
+    // Each new cluster has this setting, so the higher value holds.
+    if (minimum_in_sync_of(present) < minimum_in_sync_of(wanted) && present.config)
+        present.config->erase(std::string(metadata::min_in_sync_key));
     keep_absent(wanted.config, present.config);
     keep_absent(wanted.groups, present.groups);
     keep_absent(wanted.quotas, present.quotas);

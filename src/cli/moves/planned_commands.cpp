@@ -9,6 +9,7 @@
 #include <moldau/client/admin/quorum.h>
 #include <moldau/client/features.h>
 #include <moldau/metadata/directories.h>
+#include <moldau/metadata/replication_defaults.h>
 
 #include "moves/commands.h"
 #include "moves/mover.h"
@@ -20,8 +21,7 @@ using runtime::Task;
 
 namespace {
 
-/// With so many replicas, two in sync let one node fail without loss and without an outage.
-constexpr std::size_t safe_replication_factor = 3;
+constexpr std::size_t safe_replication_factor = metadata::safe_replicas;
 constexpr const char* min_insync_key = "min.insync.replicas";
 
 Outcome<Moves> make_plan(const Layout& layout, const PlanGoals& goals) {
@@ -56,12 +56,14 @@ void note_limits(const Context& context, const Layout& layout, const PlanGoals& 
                      unreplicated.size(), *unreplicated.begin());
 }
 
-/// Returns the cluster's default and the internal topics, as far as one replica in sync is enough for them.
-Task<Outcome<std::vector<ConfigEntity>>> find_low_min_insync(Session& session) {
+/// Returns the cluster's default, the internal topics and those that get more replicas, as far as one replica in sync
+/// is enough for them.
+Task<Outcome<std::vector<ConfigEntity>>> find_low_min_insync(Session& session, const PlanGoals& goals) {
     std::vector<ConfigEntity> entities{
         {ConfigEntity::Kind::broker, fmt::to_string(session.cluster().brokers.begin()->first)}};
     for (const auto& [name, topic] : session.cluster().topics)
-        if (topic.internal) entities.push_back({ConfigEntity::Kind::topic, name});
+        if (topic.internal || goals.replication_factors.contains(name))
+            entities.push_back({ConfigEntity::Kind::topic, name});
     std::vector<ConfigEntity> low;
     for (ConfigEntity& entity : entities) {
         CLI_CO_TRY(entries, co_await fetch_configs(session, entity, {min_insync_key}));
@@ -122,7 +124,7 @@ MoveTask run_move_command(const Context& context, const ClusterBalance& asked) {
     }
     CLI_CO_TRY(moves, make_plan(cluster.layout, goals));
     Outcome<std::vector<ConfigEntity>> raised;
-    if (asked.min_replication_factor >= safe_replication_factor) raised = co_await find_low_min_insync(session);
+    if (asked.min_replication_factor >= safe_replication_factor) raised = co_await find_low_min_insync(session, goals);
     if (!raised) co_return std::unexpected(raised.error());
     std::vector<std::string> names;
     for (const ConfigEntity& entity : *raised) names.push_back(name_of(entity));
@@ -138,7 +140,7 @@ MoveTask run_move_command(const Context& context, const ClusterBalance& asked) {
         if (!names.empty()) context.note("moldau: to set {}, run the command again without --no-wait", min_insync_key);
         co_return Outcome<>();
     }
-    // Only now: while a new replica is being copied, the higher minimum would stop the producers.
+    // Only now: while a new replica is being copied, the higher minimum would stop producers at Kafka's brokers.
     for (const ConfigEntity& entity : *raised) {
         CLI_CO_CHECK(co_await change_configs(session, entity, {{min_insync_key, "2"}}, {}, false));
         print_result(context, fmt::format("Set {}=2 for {}.", min_insync_key, name_of(entity)));

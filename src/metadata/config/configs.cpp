@@ -8,6 +8,7 @@
 #include <moldau/config/java_classes.h>
 #include <moldau/metadata/configs.h>
 #include <moldau/metadata/enforced_settings.h>
+#include <moldau/metadata/replication_defaults.h>
 #include <moldau/metadata/setting_warnings.h>
 #include <moldau/metadata/single_node.h>
 #include <moldau/metadata/tables.h>
@@ -272,6 +273,8 @@ DescribedConfig ConfigView::described_broker_key(std::string_view name, const Co
         config.help = def->help;
     }
     config.synonyms = origins(name, config.sensitive);
+    if (name == "default.replication.factor" && !file_.contains(name))
+        config.synonyms.back().value = fmt::to_string(ReplicationDefaults(image_, file_).factor());
     if (!config.synonyms.empty()) {
         config.source = config.synonyms.front().source;
         config.value = config.synonyms.front().value;

@@ -48,7 +48,7 @@ constexpr std::string_view broker_prefixes[] = {"add.partitions.to.txn.",
                                                 "producer.id.",
                                                 "replica.",
                                                 "transaction"};
-constexpr std::string_view topic_default_keys[] = {"default.replication.factor", "num.partitions"};
+constexpr std::string_view topic_default_keys[] = {"num.partitions"};
 
 std::vector<std::string> effective_keys_with(const Properties& file, std::span<const std::string_view> prefixes) {
     std::vector<std::string> keys;

@@ -19,15 +19,20 @@ bool is_alone(const Image& image, const Properties& file) {
     return image.brokers.size() <= 1 && !expects_other_nodes(file);
 }
 
+std::size_t count_elements(const Properties& file, std::string_view key) {
+    const auto found = file.find(key);
+    return found == file.end() ? 0 : parse_list(found->second).size();
+}
+
 }  // namespace
 
+std::size_t configured_controllers(const Properties& file) {
+    return std::max(count_elements(file, "controller.quorum.voters"),
+                    count_elements(file, "controller.quorum.bootstrap.servers"));
+}
+
 bool expects_other_nodes(const Properties& file) {
-    const auto count = [&file](std::string_view key) {
-        const auto found = file.find(key);
-        return found == file.end() ? 0 : parse_list(found->second).size();
-    };
-    return count("process.roles") == 1 || count("controller.quorum.voters") > 1 ||
-           count("controller.quorum.bootstrap.servers") > 1;
+    return count_elements(file, "process.roles") == 1 || configured_controllers(file) > 1;
 }
 
 std::int16_t offsets_topic_replicas(const Image& image, const Properties& file) {

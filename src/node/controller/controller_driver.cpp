@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <ranges>
 #include <chrono>
 #include <utility>
 
@@ -118,7 +119,7 @@ Task<Result<Offset>> ControllerDriver::decide(Proposal proposal, runtime::Durati
     Result<Offset> end = proposed_end_;
     if (proposal.heartbeat != nullptr) on_heartbeat(proposal.subject, proposal.heartbeat->broker_epoch);
     if (proposal.heartbeat != nullptr && !subjects_.contains(proposal.subject) &&
-        controller_->is_routine(*proposal.heartbeat)) {
+        controller_->is_routine(*proposal.heartbeat, context())) {
         const controller::Slice decided = proposal.begin().steps.finish();
         MOLDAU_ASSERT(decided.records.empty());
     } else {
@@ -292,7 +293,8 @@ controller::Context ControllerDriver::context() {
     return {.now_ms = milliseconds_of(shard_.now()),
             .next_offset = raft_.core().log_end(),
             .random = [this] { return shard_.random().next(); },
-            .kraft_version = raft_.core().kraft_version()};
+            .kraft_version = raft_.core().kraft_version(),
+            .voters = {std::from_range, std::views::keys(raft_.core().voters().voters())}};
 }
 
 void ControllerDriver::upgrade_kraft_version(const protocol::UpdateFeaturesRequest& request,

@@ -85,6 +85,14 @@ std::optional<LogEvent> broker_event(const protocol::MetadataRecord& record, con
         return event(registration->broker_id, fmt::format("is registered at {} with epoch {}",
                                                           fmt::join(addresses, " and "), registration->broker_epoch));
     }
+    // A decision about a broker changes settings only when it raises min.insync.replicas.
+    if (const auto* setting = std::get_if<protocol::ConfigRecord>(&record);
+        setting != nullptr && cause.broker != no_node)
+        return LogEvent{log::Level::info,
+                        setting->resource_name.view().empty()
+                            ? "min.insync.replicas is raised to 2, because it is not set and topics get three replicas"
+                            : fmt::format("topic {} keeps min.insync.replicas=1, because it has two replicas",
+                                          setting->resource_name)};
     if (const auto* removal = std::get_if<protocol::UnregisterBrokerRecord>(&record))
         return event(removal->broker_id, "is unregistered");
     if (const auto* change = std::get_if<protocol::BrokerRegistrationChangeRecord>(&record)) {

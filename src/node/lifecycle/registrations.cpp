@@ -3,6 +3,7 @@
 #include <moldau/metadata/enforced_settings.h>
 #include <moldau/metadata/feature_levels.h>
 #include <moldau/metadata/mirrors.h>
+#include <moldau/metadata/replication_defaults.h>
 #include <moldau/metadata/retention_defaults.h>
 #include <moldau/metadata/tables.h>
 #include <moldau/metadata/tiered_topics.h>
@@ -28,6 +29,7 @@ void add_features(const NodeOptions& options, auto& request) {
     features.push_back({std::string(metadata::protection_feature), 0, 1});
     features.push_back({std::string(metadata::table_hold_feature), 0, 1});
     features.push_back({metadata::announce_retention_defaults(options.file), 0, 1});
+    features.push_back({metadata::announce_replication_defaults(options.file), 0, 1});
     for (const std::string& name : options.further_features) features.push_back({name, 0, 1});
     if (metadata::has_remote_storage(options.file)) features.push_back({std::string(metadata::tiering_feature), 0, 1});
     for (const metadata::SupportedFeature& supported : features) {

@@ -5,6 +5,7 @@
 #include <moldau/base/assert.h>
 #include <moldau/base/log.h>
 #include <moldau/base/number.h>
+#include <moldau/metadata/replication_defaults.h>
 #include <moldau/metadata/topic_name.h>
 #include <moldau/protocol/batch_builder.h>
 #include <moldau/protocol/messages/create_topics.h>
@@ -70,7 +71,7 @@ Task<Result<>> MetadataTopic::create() {
     topic.name = protocol::Text::borrow(metadata::remote_metadata_topic);
     topic.num_partitions = setting("num.partitions", default_partitions);
     topic.replication_factor =
-        setting("replication.factor", static_cast<std::int16_t>(std::min<std::size_t>(3, image->brokers.size())));
+        setting("replication.factor", metadata::ReplicationDefaults(*image, node_.options().file).safe_factor());
     const std::string min_isr = std::to_string(setting("min.isr", topic.replication_factor >= 3 ? 2 : 1));
     for (const auto& [name, value] : {std::pair<std::string_view, std::string_view>{"cleanup.policy", "delete"},
                                       {"retention.ms", "-1"},

@@ -9,6 +9,7 @@ moldau_unit_test(controller
     mirrors_test.cpp
     random_operations_test.cpp
     reassignments_test.cpp
+    replication_defaults_test.cpp
     sessions_test.cpp
     shutdown_test.cpp
     slices_test.cpp

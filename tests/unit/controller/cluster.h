@@ -30,7 +30,7 @@ class Cluster {
     }
 
     Context context() {
-        return {now_ms, Offset(static_cast<std::int64_t>(log.size())), [this] { return random_(); }};
+        return {now_ms, Offset(static_cast<std::int64_t>(log.size())), [this] { return random_(); }, 0, voters};
     }
 
     void append(const Records& records) {
@@ -202,6 +202,7 @@ class Cluster {
     }
 
     std::int64_t now_ms = 0;
+    std::vector<NodeId> voters;
     Records log;
     Records last_records;  // of the last send
 

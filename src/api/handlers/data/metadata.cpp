@@ -124,10 +124,13 @@ runtime::Task<std::map<std::string, ErrorCode>> create_missing(Call& call, const
         for (const auto& topic : creation.topics) answers[topic.name.str()] = ErrorCode::leader_not_available;
         co_return answers;
     }
+    // Clients would give up at the error for a factor that nobody has set.
+    const bool awaits_brokers = !file.contains("default.replication.factor");
     for (const auto& topic : created->topics) {
         // Once created it is told with its partitions; a rival may have been faster.
         const bool there = topic.error_code == ErrorCode::none || topic.error_code == ErrorCode::topic_already_exists;
-        const bool is_retriable = there || topic.error_code == ErrorCode::throttling_quota_exceeded;
+        const bool is_retriable = there || topic.error_code == ErrorCode::throttling_quota_exceeded ||
+                                  (topic.error_code == ErrorCode::invalid_replication_factor && awaits_brokers);
         answers[topic.name.str()] = is_retriable ? ErrorCode::unknown_topic_or_partition : topic.error_code;
         if (!there) log_refused_creation(call, topic.name, reason_of(call, topic));
     }
