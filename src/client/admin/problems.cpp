@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <ranges>
 #include <set>
 
 #include <fmt/format.h>
@@ -50,6 +51,43 @@ struct Affected {
     Nodes brokers;
 };
 
+/// Finds the topics that one lost disk would destroy. With min.insync.replicas=1 the operator has accepted a single
+/// copy; `are_unaccepted` chooses the other topics.
+std::optional<Problem> find_unreplicated_topics(const ClusterState& state, bool are_unaccepted) {
+    constexpr std::size_t most_names = 50;
+    if (state.brokers.by_id.size() < 2) return std::nullopt;
+    Problem problem{.kind = "topic-unreplicated", .message = "", .remedy = ""};
+    std::vector<std::string_view> names;
+    Nodes brokers;
+    for (const auto& [topic, info] : state.metadata.topics) {
+        const bool has_own_kind = topic == "__consumer_offsets" || topic == "__transaction_state";
+        if (has_own_kind && state.brokers.by_id.size() > 2) continue;
+        const auto minimum = state.targets.min_insync_replicas.find(topic);
+        const bool is_accepted = minimum != state.targets.min_insync_replicas.end() && minimum->second == 1;
+        if (is_accepted == are_unaccepted) continue;
+        for (const auto& [index, partition] : info.partitions) {
+            if (partition.replicas.size() != 1) continue;
+            if (names.empty() || names.back() != topic) names.emplace_back(topic);
+            problem.partitions.push_back({topic, index});
+            brokers.insert(partition.replicas.front());
+        }
+    }
+    if (names.empty()) return std::nullopt;
+    problem.nodes = list_of(brokers);
+    problem.message = fmt::format("{} a single replica, so one lost disk destroys records: {}{}.",
+                                  counted(names.size(), "topic has", "topics have"),
+                                  fmt::join(names | std::views::take(most_names), ", "),
+                                  names.size() > most_names ? ", and more; -o json lists all" : "");
+    problem.remedy = fmt::format(
+        "Add replicas with 'moldau topic alter TOPIC --replication-factor {0} --execute', or to all "
+        "topics with 'moldau cluster balance --replication-factor {0} --execute'.{1}",
+        std::min<std::size_t>(state.brokers.by_id.size(), 3),
+        are_unaccepted ? " If you can afford to lose a topic, say so with 'moldau topic alter "
+                         "TOPIC --add min.insync.replicas=1'."
+                       : "");
+    return problem;
+}
+
 class Search {
  public:
     explicit Search(const ClusterState& state) : state_(state) {}
@@ -69,6 +107,7 @@ class Search {
                              "the offsets that consumer groups have committed", "groups");
         check_internal_topic("__transaction_state", "transactions-unreplicated", "the state of transactions",
                              "transactions");
+        if (auto problem = find_unreplicated_topics(state_, true)) problems_.push_back(std::move(*problem));
         check_moves();
         check_balancer();
         check_transactions();
@@ -472,6 +511,7 @@ std::vector<Problem> find_notices(const ClusterState& state) {
                                         disk.broker, disk.free_bytes >> 20, disk.directory),
                  .remedy = "Add space, or lower a topic's retention. 'moldau topic sizes' shows the largest topics.",
                  .nodes = {disk.broker}});
+    if (auto notice = find_unreplicated_topics(state, false)) notices.push_back(std::move(*notice));
     if (!state.future_segments.empty()) notices.push_back(future_timestamp_notice(state));
     if (state.balancer && !*state.balancer) {
         add_unknown("the balancer", state.balancer->error());
