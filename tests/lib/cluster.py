@@ -397,3 +397,10 @@ class Cluster:
         self.close()
         if not is_kept:
             shutil.rmtree(self.directory)
+
+
+class BareCluster(Cluster):
+    """A cluster whose nodes have only ids, addresses and directories."""
+
+    def settings(self):
+        return {key: value for key, value in super().settings().items() if key.startswith("controller.")}
