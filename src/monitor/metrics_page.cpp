@@ -77,7 +77,7 @@ void add_directory_metrics(Page& page, std::span<const node::DirectoryReport> di
 
 void add_tail_metrics(Page& page, const Result<std::vector<storage::SavedTail>>& tails, const node::View& view) {
     if (tails)
-        page.add("moldau_saved_tails", Type::gauge, "Saved tails: committed records that a leader lacked.",
+        page.add("moldau_saved_tails", Type::gauge, "Saved tails: records that a replica had to remove from its log.",
                  tails->size());
     std::size_t unsaved = 0;
     for (const auto& [key, partition] : view.partitions) unsaved += partition->copying.has_unsaved_tail() ? 1U : 0U;

@@ -2,6 +2,7 @@
 #include <iterator>
 
 #include <moldau/node/directory_report.h>
+#include <moldau/storage/tail_files.h>
 
 namespace moldau::node {
 
@@ -11,7 +12,7 @@ Result<std::vector<storage::SavedTail>> list_saved_tails(runtime::Disk& disk,
     for (const DirectoryReport& directory : directories) {
         if (directory.is_offline) continue;
         MOLDAU_TRY(tails, storage::list_saved_tails(disk, directory.path));
-        std::ranges::move(tails, std::back_inserter(all));
+        std::ranges::copy_if(tails, std::back_inserter(all), storage::is_reported);
     }
     return all;
 }

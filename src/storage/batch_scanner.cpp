@@ -89,4 +89,23 @@ std::string_view order_damage(const protocol::BatchView& batch, Offset base, Off
     return {};
 }
 
+Result<std::uint64_t> find_intact_batch(const runtime::File& file, std::uint64_t position, std::uint64_t end,
+                                        const std::function<bool(const protocol::BatchView&)>& fits) {
+    constexpr std::uint64_t search_bytes = 1 << 20;
+    constexpr std::size_t header_bytes = protocol::batch_layout::header_bytes;
+    Bytes piece;
+    Bytes buffer;
+    for (std::uint64_t start = position; start < end; start += search_bytes) {
+        piece.resize(std::min(search_bytes + header_bytes, end - start));
+        MOLDAU_TRY(count, file.read_at(piece, start));
+        for (std::size_t at = 0; at < search_bytes && at + header_bytes <= count; ++at) {
+            const protocol::BatchView header(ByteView(piece).subspan(at, header_bytes));
+            if (header.magic() != protocol::current_magic || !fits(header)) continue;
+            BatchScanner scanner(file, start + at, end, BatchScanner::Depth::checksums, buffer);
+            if (scanner.next() && scanner.crc_ok()) return start + at;
+        }
+    }
+    return end;
+}
+
 }  // namespace moldau::storage

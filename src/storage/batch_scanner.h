@@ -5,6 +5,7 @@
 
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <string_view>
 
 #include <moldau/base/bytes.h>
@@ -68,5 +69,10 @@ class BatchScanner {
 
 /// Why `batch` cannot stand in a segment that begins at `base`, behind batches up to `next`; empty when it can.
 std::string_view order_damage(const protocol::BatchView& batch, Offset base, Offset next);
+
+/// Searches [position, end) of `file` byte by byte for a batch with the right checksum. Returns the position of the
+/// first one that `fits`, or `end`. `fits` gets headers that may be any bytes.
+Result<std::uint64_t> find_intact_batch(const runtime::File& file, std::uint64_t position, std::uint64_t end,
+                                        const std::function<bool(const protocol::BatchView&)>& fits);
 
 }  // namespace moldau::storage

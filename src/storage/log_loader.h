@@ -65,6 +65,9 @@ class LogLoader {
     Result<> recover_from(std::map<Offset, Files>::iterator first);
     /// Scans one segment; false when its tail was cut.
     Result<bool> recover_segment(Segment& segment, bool has_index);
+    /// Saves the intact batches that follow `position` of the segment `cut`, and those of all later segments, as a
+    /// tail. Recovery calls it before it removes any bytes (log_recovered_tail.cpp).
+    Result<> save_intact_batches(Offset cut, std::uint64_t position);
     /// Entries of what was not known to be durable may be missing, and others left.
     Result<> rewind_transaction_indexes();
     Result<> settle_transaction_indexes();

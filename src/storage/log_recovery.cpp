@@ -40,13 +40,13 @@ Result<> LogLoader::recover_from(std::map<Offset, Files>::iterator first) {
         // A power cut brings back any of the segments that retention has deleted.
         const bool follows_deleted = whole && base > next_ && base <= options_.log_start && options_.log_start_is_exact;
         if (follows_deleted) next_ = whole_from_ = base;
-        // Our segments begin where the one before ends: a gap is a tail that did not reach the disk.
+        // Our segments begin where the one before ends: a gap is a lost segment, or a tail that was not synced.
         const bool lost_tail = each != first && (base < next_ || (base > next_ && !may_have_gaps()));
         if (!whole || lost_tail) {
             Segment& last = *stored_.segments.back();
             MOLDAU_CHECK(check_nothing_lost(last, last.size_bytes(), "the file ends too early"));
-            log::warn("{}: offsets from {} on were never durable; segment {} is removed", stored_.directory, next_,
-                      base);
+            if (whole) MOLDAU_CHECK(save_intact_batches(last.base(), last.size_bytes()));
+            log::warn("{}: the log ends at offset {}, so segment {} is removed", stored_.directory, next_, base);
             whole = false;
             Segment gone(stored_.disk, stored_.directory, base, options_.now);
             MOLDAU_CHECK(gone.remove());
@@ -120,7 +120,8 @@ Result<bool> LogLoader::recover_segment(Segment& segment, bool has_index) {
             return std::unexpected(scanner.status().error());
         if (damage.empty()) damage = scanner.status().error().message;
         MOLDAU_CHECK(check_nothing_lost(segment, end, damage));
-        log::warn("{} at position {}: {}; {} bytes that were never durable are cut", segment.path(suffix::log), end,
+        MOLDAU_CHECK(save_intact_batches(segment.base(), end));
+        log::warn("{} at position {}: {}; {} bytes after the last checkpoint are cut", segment.path(suffix::log), end,
                   damage, segment.size_bytes() - end);
         MOLDAU_CHECK(segment.truncate(end, next_));
         MOLDAU_CHECK(synced(file->sync()));

@@ -8,6 +8,7 @@
 
 #include <moldau/base/crc32c.h>
 #include <moldau/storage/saved_tail.h>
+#include <moldau/storage/tail_files.h>
 
 namespace moldau::storage {
 namespace {
@@ -16,10 +17,6 @@ constexpr std::string_view tail_prefix = "moldau-tail-";
 constexpr std::string_view unfinished_tail_name = "moldau-tail.tmp";
 /// The header is a checkpoint with one entry, padded with zeros.
 constexpr std::size_t tail_header_bytes = 512;
-
-std::string tail_path(const std::string& directory, std::string_view id) {
-    return runtime::join_path(directory, fmt::format("{}{}", tail_prefix, id));
-}
 
 std::string range_text(const SavedTail& tail) {
     return fmt::format("{} {} {} {}", tail.partition.topic, tail.partition.partition, tail.first, tail.end);
@@ -68,6 +65,10 @@ Result<std::uint32_t> copy_range(const runtime::File& source, std::uint64_t sour
 }
 
 }  // namespace
+
+std::string tail_path(const std::string& directory, std::string_view id) {
+    return runtime::join_path(directory, fmt::format("{}{}", tail_prefix, id));
+}
 
 TailWriter::TailWriter(runtime::Disk& disk, std::string directory, const SavedTail& tail)
     : disk_(disk),

@@ -27,7 +27,7 @@ struct DirectoryReport {
     std::vector<ArrivingReplica> arriving{};
 };
 
-/// Returns the saved tails of all directories that are online. Waits for the disks.
+/// Returns the tails of the online directories that health and the metrics report. Waits for the disk.
 Result<std::vector<storage::SavedTail>> list_saved_tails(runtime::Disk& disk,
                                                          std::span<const DirectoryReport> directories);
 

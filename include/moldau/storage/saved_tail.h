@@ -1,5 +1,5 @@
 #pragma once
-// Committed records that a follower had to remove from its log, saved as files of the log directory until an operator
+// Records that a follower or a recovery had to remove from a log, saved as files of the log directory until an operator
 // discards them (docs/internals/formats/saved-tails.md). All functions wait for the device.
 
 #include <cstdint>
@@ -28,7 +28,7 @@ struct SavedTail {
     std::uint64_t size_bytes = 0;  ///< of the batches
 };
 
-/// Writes one tail. A log directory has at most one writer at a time.
+/// Writes one tail. A directory has at most one writer at a time.
 class TailWriter {
  public:
     /// Ignores the id and the size of `tail`.

@@ -113,6 +113,7 @@ class Check {
         if (start.offline.size() > max_listed)
             require(fmt::format(
                 "{} offline", counted(start.offline.size() - max_listed, "more partition is", "more partitions are")));
+        result_.cut = start.cut;
         result_.has_only_offline_partitions = start.failures.empty() && !start.offline.empty();
         if (start.opened_replicas + start.offline.size() > 0)
             find("replicas", fmt::format("{} open, {} offline", start.opened_replicas, start.offline.size()));

@@ -21,6 +21,7 @@ struct Readiness {
     std::vector<std::string> found;            ///< lines about the directory
     std::vector<Step> steps;                   ///< none: the broker opens it
     bool has_only_offline_partitions = false;  ///< the broker starts in spite of the steps
+    std::vector<std::string> cut{};            ///< lines about the replicas that would move records into a saved tail
 };
 
 /// `config`: the file that `node` was read from, as commands name it.

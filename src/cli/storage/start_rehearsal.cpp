@@ -19,6 +19,7 @@
 #include <moldau/storage/log_directory.h>
 #include <moldau/storage/new_partitions.h>
 #include <moldau/storage/partition_metadata.h>
+#include <moldau/storage/tail_files.h>
 
 namespace moldau::cli {
 namespace {
@@ -26,7 +27,7 @@ namespace {
 class StartRehearsal {
  public:
     StartRehearsal(runtime::Disk& disk, const NodeProperties& node, const StoredMetadata& stored)
-        : disk_(disk), node_(node), stored_(stored) {}
+        : real_disk_(disk), disk_(disk), node_(node), stored_(stored) {}
 
     Rehearsal run() && {
         for (const std::string& path : node_.log_dirs)
@@ -36,6 +37,9 @@ class StartRehearsal {
         for (const auto& [name, topic] : stored_.image.topics_by_name)
             for (const auto& [index, partition] : topic->partitions)
                 if (std::ranges::count(partition.replicas, node_.node_id) > 0) open_replica(*topic, index, partition);
+        for (const std::string& path : node_.replica_dirs)
+            if (const Result<> listed = note_new_tails(path); !listed)
+                result_.failures.push_back(listed.error().message);
         return std::move(result_);
     }
 
@@ -62,6 +66,18 @@ class StartRehearsal {
         }
         states_.push_back({.id = directory.storage->meta()->directory_id.value_or(Uuid())});
         directories_.push_back(std::move(directory));
+        return {};
+    }
+
+    Result<> note_new_tails(const std::string& path) {
+        MOLDAU_TRY(tails, storage::list_saved_tails(disk_, path));
+        for (const storage::SavedTail& tail : tails) {
+            MOLDAU_TRY(is_old, real_disk_.exists(storage::tail_path(path, tail.id)));
+            if (is_old || !storage::is_reported(tail)) continue;
+            result_.cut.push_back(fmt::format("partition {} would lose the offsets {} to {}",
+                                              storage::partition_directory_name(tail.partition), tail.first,
+                                              tail.end - 1));
+        }
         return {};
     }
 
@@ -164,6 +180,7 @@ class StartRehearsal {
         return {};
     }
 
+    runtime::Disk& real_disk_;
     storage::DryRunDisk disk_;
     const NodeProperties& node_;
     const StoredMetadata& stored_;

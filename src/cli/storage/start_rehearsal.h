@@ -16,6 +16,7 @@ namespace moldau::cli {
 struct Rehearsal {
     std::vector<std::string> failures;  ///< why the node does not start, or a directory stays offline
     std::vector<std::string> offline;   ///< why replicas do not open
+    std::vector<std::string> cut;       ///< replicas that open, but move records into a saved tail
     std::size_t opened_replicas = 0;
     std::size_t lost_replicas = 0;  ///< their directory is gone, and other brokers have replicas
 };

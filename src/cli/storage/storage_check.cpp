@@ -14,6 +14,12 @@ namespace {
 std::string report_of(const Readiness& readiness, const std::string& config) {
     std::string text;
     for (const std::string& line : readiness.found) text += line + "\n";
+    if (!readiness.cut.empty())
+        text +=
+            "\nSegments are missing or damaged. If you have copies, put them back. Otherwise a start cuts these "
+            "replicas, and saves their intact later records for 'moldau cluster tails':\n";
+    for (const std::string& line : readiness.cut) text += line + "\n";
+    if (readiness.steps.empty() && !readiness.cut.empty()) return text;
     if (readiness.steps.empty())
         return text + fmt::format("\nThis version can start on this data: moldau broker --config {}\n", config);
     text += readiness.has_only_offline_partitions
@@ -42,7 +48,7 @@ ExitCode run_command(Environment& environment, const StorageCheck& asked) {
     const Readiness readiness = check_readiness(environment.disk(), *node, asked.config);
     (void)environment.terminal().write_output(
         bytes_of(report_of(readiness, asked.config)));  // run() tells of a failure
-    return readiness.steps.empty() ? ExitCode::ok : ExitCode::failed;
+    return readiness.steps.empty() && readiness.cut.empty() ? ExitCode::ok : ExitCode::failed;
 }
 
 }  // namespace moldau::cli

@@ -90,8 +90,8 @@ class NodeRepair {
         const std::string label = storage::partition_directory_name(options.name);
         if (damage.drops_segments)
             notes_.push_back(fmt::format(
-                "{} has a gap at offset {}, after its last checkpoint, which is typical after a power cut. The next "
-                "start of the node removes the later segments. If a file was lost instead, copy the directory first.",
+                "{} has a gap at offset {}, after its last checkpoint. The next start of the node ends the log there, "
+                "and saves the later records as a tail. If you have a copy of a lost file, put it back first.",
                 label, damage.end));
         if (damage.is_empty()) return {};
         ++damaged_;

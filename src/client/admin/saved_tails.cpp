@@ -23,8 +23,9 @@ std::optional<Problem> tail_problem(NodeId broker,
     if (std::string_view(report.log_dir) == storage::saved_tails_report)
         return Problem{
             .kind = "saved-tails",
-            .message = fmt::format("Broker {} has removed committed records that the leaders lacked, and has saved "
-                                   "them in files. Consumers no longer get them.",
+            .message = fmt::format("Broker {} has moved records from its logs into files, because the leaders lacked "
+                                   "them, or a segment before them was missing or damaged. Consumers may no longer "
+                                   "get them.",
                                    broker),
             .remedy =
                 "'moldau cluster tails' lists them, and can produce them to a topic (--to) or delete the files "

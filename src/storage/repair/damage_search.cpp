@@ -61,29 +61,18 @@ class SegmentSearch {
 
     /// Goes on at the next intact batch, or at the end of the file. Returns what it has skipped.
     Result<SegmentDamage> skip_damage() {
-        constexpr std::size_t search_bytes = 1 << 20;
-        constexpr std::size_t header_bytes = protocol::batch_layout::header_bytes;
-        SegmentDamage damage{intact_.position, size_bytes_ - intact_.position, intact_.next, intact_.next};
-        Bytes piece(search_bytes + header_bytes);
-        MOLDAU_TRY(first_bytes, file_.read_at(MutableBytes(piece).first(header_bytes), intact_.position));
-        const protocol::BatchView first(ByteView(piece).first(header_bytes));
-        if (first_bytes == header_bytes && first.is_control()) damage.marker_of = first.producer_id();
-        for (std::uint64_t start = intact_.position + 1; start < size_bytes_; start += search_bytes) {
-            MOLDAU_TRY(count, file_.read_at(piece, start));
-            for (std::size_t at = 0; at < search_bytes && at + header_bytes <= count; ++at) {
-                const protocol::BatchView header(ByteView(piece).subspan(at, header_bytes));
-                if (header.magic() != protocol::current_magic || header.base_offset() < intact_.next ||
-                    header.base_offset() >= limit_)
-                    continue;
-                BatchScanner scanner(file_, start + at, size_bytes_, BatchScanner::Depth::checksums, buffer_);
-                if (!scanner.next() || !judge(scanner, intact_).empty()) continue;
-                damage.size_bytes = start + at - damage.position;
-                damage.end = header.base_offset();
-                intact_ = {start + at, damage.end, intact_.epoch};
-                return damage;
-            }
-        }
-        intact_.position = size_bytes_;
+        SegmentDamage damage{intact_.position, 0, intact_.next, intact_.next};
+        Bytes bytes(protocol::batch_layout::header_bytes);
+        const protocol::BatchView header{ByteView(bytes)};
+        MOLDAU_TRY(count, file_.read_at(bytes, intact_.position));
+        if (count == bytes.size() && header.is_control()) damage.marker_of = header.producer_id();
+        const auto fits = [this](const protocol::BatchView& batch) { return judge_header(batch, intact_).empty(); };
+        MOLDAU_TRY(found, find_intact_batch(file_, intact_.position + 1, size_bytes_, fits));
+        damage.size_bytes = found - damage.position;
+        intact_.position = found;
+        if (found == size_bytes_) return damage;
+        MOLDAU_CHECK(file_.read_at(bytes, found));
+        intact_.next = damage.end = header.base_offset();
         return damage;
     }
 
@@ -91,9 +80,11 @@ class SegmentSearch {
 
  private:
     std::string_view judge(const BatchScanner& scanner, const Place& before) const {
-        const protocol::BatchView& batch = scanner.batch();
+        return scanner.crc_ok() ? judge_header(scanner.batch(), before) : "the CRC is wrong";
+    }
+
+    std::string_view judge_header(const protocol::BatchView& batch, const Place& before) const {
         const LeaderEpoch epoch = batch.partition_leader_epoch();
-        if (!scanner.crc_ok()) return "the CRC is wrong";
         if (const std::string_view order = order_damage(batch, base_, before.next); !order.empty()) return order;
         if (batch.next_offset() > limit_) return "the offsets are higher than the segment's";
         if (epoch != no_leader_epoch && epoch < before.epoch) return "the leader epoch goes back";
@@ -159,7 +150,7 @@ class LogSearch {
         return {};
     }
 
-    /// After a crash, a start removes what follows the checkpoints if it is not intact. It was never acknowledged.
+    /// After a crash, a start cuts the log at damage that follows the checkpoints, and saves the later intact batches.
     bool is_lost_tail(Offset next) const { return !options_.clean_shutdown && next >= required_end_; }
 
     /// `next_base`: no_offset for the last segment. Returns false if a start removes the later segments.

@@ -1,5 +1,7 @@
 // What a log finds when it opens: after a clean stop, after a crash, after damage.
 
+#include <moldau/storage/tail_files.h>
+
 #include "log_fixture.h"
 
 namespace moldau::storage {
@@ -184,7 +186,7 @@ TEST_F(LogTest, ALogDirectoryThatWasMovedAwayIsNotMadeAnew) {
     EXPECT_FALSE(*disk.exists("/data"));
 }
 
-TEST_F(LogTest, SegmentsBehindALostTailAreRemoved) {
+TEST_F(LogTest, SegmentsAfterALostTailAreSaved) {
     open();
     fill_to(60);
     ASSERT_GT(log->files().segment_count(), 3U);
@@ -194,6 +196,10 @@ TEST_F(LogTest, SegmentsBehindALostTailAreRemoved) {
     open();
     EXPECT_EQ(log->files().segment_count(), 1U);
     EXPECT_LT(log->log_end(), Offset(10));
+    const std::vector<SavedTail> tails = list_saved_tails(disk, "/data").value();
+    ASSERT_EQ(tails.size(), 1U);
+    EXPECT_EQ(tails[0].end, Offset(60));
+    EXPECT_TRUE(is_reported(tails[0]));
     fill_to(60);
     expect_all_readable();
 }
@@ -209,6 +215,38 @@ TEST_F(LogTest, WholeBatchesLostBeforeASegmentTakeItAlong) {
     open();
     EXPECT_EQ(log->log_end(), Offset(left));
     EXPECT_EQ(log->files().segment_count(), 1U);
+}
+
+TEST_F(LogTest, IntactBatchesAfterAnyDamagedByteAreSaved) {
+    open();
+    fill_to(3);
+    log.reset();
+    const Bytes whole = disk.content(path(0, suffix::log));
+    const std::size_t batch = whole.size() / 3;
+    // The length and all that follows the leader epoch.
+    for (std::size_t at = 8; at < batch; at += at == 11 ? 5 : 1) {
+        SCOPED_TRACE(at);
+        disk.content(path(0, suffix::log)) = whole;
+        disk.content(path(0, suffix::log))[at] ^= 0x10;
+        open();
+        const std::vector<SavedTail> tails = list_saved_tails(disk, "/data").value();
+        ASSERT_EQ(tails.size(), 1U);
+        EXPECT_FALSE(is_reported(tails[0]));
+        EXPECT_EQ(read_saved_tail(disk, "/data", tails[0], 0, whole.size()).value(),
+                  Bytes(whole.begin() + static_cast<std::ptrdiff_t>(batch), whole.end()));
+        ASSERT_TRUE(discard_saved_tail(disk, "/data", tails[0]));
+        log.reset();
+    }
+}
+
+TEST_F(LogTest, TornLastBatchLeavesNoTail) {
+    open();
+    fill_to(3);
+    log.reset();
+    disk.content(path(0, suffix::log)).pop_back();
+    open();
+    EXPECT_EQ(log->log_end(), Offset(2));
+    EXPECT_TRUE(list_saved_tails(disk, "/data").value().empty());
 }
 
 TEST_F(LogTest, ContentOfAnOlderEpochBehindANewerIsCut) {
