@@ -11,9 +11,11 @@ import rig  # It makes the modules of tests/lib known.
 # isort: split
 import moldau_broker
 import processes
+import repairs
 import replicas
 import wire
 from cluster import Cluster
+from mirrors import Site
 from truncation_test import LEADER_ONLY, TOPIC, produce
 
 ROLES = ["controller", "broker", "broker"]
@@ -57,6 +59,22 @@ def enable_tiering(node):
 
 
 class ReplicaStorageTest(unittest.TestCase):
+    def test_tail_after_a_vanished_segment_repeats_no_record_that_the_leader_has(self):
+        with Cluster(ROLES, overrides={"replica.high.watermark.checkpoint.interval.ms": 3_600_000}) as cluster:
+            site = Site(cluster.bootstrap)
+            site.run("topic", "create", TOPIC, "--replication-factor", 2, "--config", repairs.SMALL_SEGMENTS)
+            site.write(TOPIC, repairs.VALUES, "--batch-size", 500)
+            leader = cluster.wait_for_leader(TOPIC)
+            follower = next(node for node in cluster.brokers if node is not leader)
+            follower.kill()
+            repairs.segments(follower.data / f"{TOPIC}-0")[1].unlink()
+            follower.start()
+            cluster.wait_until_in_sync()
+            self.assertIn("saved-tails", health(cluster))
+            site.run("topic", "alter", TOPIC, "--add", "internal.segment.bytes=1048576")
+            site.run("cluster", "tails", "--to", TOPIC, "--execute")
+            self.assertEqual(site.read(TOPIC), repairs.VALUES)
+
     def test_follower_removes_records_that_a_batch_before_the_leaders_start_overlaps(self):
         settings = {"min.insync.replicas": 1, "unclean.leader.election.enable": "true"}
         with Cluster(ROLES, overrides=settings) as cluster:

@@ -102,6 +102,7 @@ class TailProduction {
         files.erase(std::ranges::unique(files, {}, &TailFile::id).begin(), files.end());
         for (const TailFile& file : files) CLI_CO_CHECK(co_await survey(file));
         CLI_CO_CHECK(co_await drop_common_batches());
+        co_await drop_replicated_batches();
         for (const auto& [name, batch] : batches_)
             if (!batch.is_committed) counts_.uncommitted += batch.records;
         std::erase_if(batches_, [](const auto& each) { return !each.second.is_committed; });
@@ -207,6 +208,31 @@ class TailProduction {
             next = batches_.lower_bound({epoch + 1, Offset(0)});
         }
         co_return Outcome<>();
+    }
+
+    /// A replica that has lost a segment saves records that the other replicas may still have. Logs with one batch in
+    /// common agree up to the end of its epoch. Batches stay if the leader cannot tell, because a duplicate is no loss.
+    Task<void> drop_replicated_batches() {
+        if (!co_await find_partition_indexes(session_, partition_.topic, partition_.partition)) co_return;
+        for (auto next = batches_.begin(); next != batches_.end();) {
+            const LeaderEpoch epoch = next->first.first;
+            const Outcome<Offset> end = co_await ask_end_of(epoch);
+            const auto last = batches_.lower_bound({epoch, end.value_or(no_offset)});
+            if (end && next->first.second < *end) {
+                const auto newest = std::prev(last);
+                if (co_await is_in_log(newest->first, newest->second))
+                    for (; next != last; next = batches_.erase(next)) counts_.common += next->second.records;
+            }
+            next = batches_.lower_bound({epoch + 1, Offset(0)});
+        }
+    }
+
+    Task<bool> is_in_log(BatchName name, BatchFacts facts) {
+        const Outcome<Fetched> page = co_await fetch_from_any_tier(session_, {partition_, name.second, 1, false, 0});
+        if (!page || page->partitions.empty()) co_return false;
+        protocol::BatchIterator batches(page->partitions.front().records);
+        protocol::BatchView batch;
+        co_return batches.next(batch) && batch_name_of(batch) == name&& batch.crc() == facts.crc;
     }
 
     /// Returns no_offset if the present log has no batch of that epoch.
