@@ -162,9 +162,7 @@ class LastCopyTest(WholeBackups):
         backups.wait_for_end(self.root, "t", 1)
         self.old_node.kill()
         _, site, _ = self.start()
-        undo = (*self.restore, "--topics", "t", "--execute")
-        self.assertIn("retention", site.rejects(*undo))
-        site.run(*undo, "--set", "retention.ms=-1")
+        site.run(*self.restore, "--topics", "t", "--execute")
         self.assertIn("protected", site.rejects("topic", "alter", "t", "--delete", "retention.ms"))
 
 

@@ -139,7 +139,7 @@ class BackupTest(RestoringTest):
         self.old_node.kill()
         _, site, _ = self.start()
         site.run("config", "alter", "--brokers", "--add", "min.insync.replicas=2")
-        self.assertIn("beyond its retention", site.rejects(*self.restore, "--topics", "t", "--execute"))
+        self.assertIn("beyond its retention", site.rejects(*self.restore, "--topics", "t", "--set=retention.ms=1"))
         site.run(*self.restore, "--execute")
         self.assertEqual(site.read("t"), ["old"])
         self.assertIn("min.insync.replicas: 2", site.run("export"))

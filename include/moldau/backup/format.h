@@ -136,6 +136,8 @@ struct Backup {
     std::optional<OwnCopies> own_copies{};  ///< `nullopt` in the backups of Moldau 0.5
     std::set<Uuid> clone_writers{};  ///< the incarnations of the clones that have written backups under this owner
     std::set<LostRecords> lost_records{};
+    /// The values of metadata::effective_topic_keys for a topic that sets none. Empty in the backups of Moldau 0.6.
+    std::map<std::string, std::string> topic_defaults{};
 
     /// Returns "orders-0" and so on.
     std::vector<std::string> lagging_partitions() const;

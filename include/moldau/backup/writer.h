@@ -59,6 +59,7 @@ struct RoundOptions {
     bool replaces_others = false;  ///< the operator has declared any other writer gone
     bool expects_backups = false;  ///< the cluster has written some, so a store without any is the wrong one
     std::int64_t renewal_ms = 0;   ///< after this time an unchanged backup is written again; 0: never
+    std::map<std::string, std::string> topic_defaults{};  ///< as in Backup
 };
 
 struct RoundReport {

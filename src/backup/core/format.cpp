@@ -328,6 +328,12 @@ void write_circumstances(Json& json, const Backup& backup) {
         }
         json.end_array();
     }
+    if (!backup.topic_defaults.empty()) {
+        json.key("topic_defaults").begin_array();
+        for (const auto& [name, value] : backup.topic_defaults)
+            json.begin_object().field("name", name).field("value", value).end_object();
+        json.end_array();
+    }
     if (!backup.unfinished.empty()) {
         json.key("unfinished").begin_array();
         for (const auto& [name, origin] : backup.unfinished)
@@ -371,6 +377,11 @@ Result<> read_circumstances(const boost::json::value& root, Backup& backup) {
         MOLDAU_TRY(name, bytes_in(topic, "name"));
         MOLDAU_TRY(origin, bytes_in(topic, "backup"));
         backup.unfinished[name] = std::move(origin);
+    }
+    for (const boost::json::value& setting : elements_in(root, "topic_defaults")) {
+        MOLDAU_TRY(name, bytes_in(setting, "name"));
+        MOLDAU_TRY(value, bytes_in(setting, "value"));
+        backup.topic_defaults[name] = std::move(value);
     }
     backup.left_out_count = integer_member(root, "left_out_count").value_or(0);
     for (const boost::json::value& entry : elements_in(root, "left_out")) {

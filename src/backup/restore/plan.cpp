@@ -10,6 +10,7 @@
 #include <moldau/client/admin/configs.h>
 #include <moldau/client/schemas_topic.h>
 #include <moldau/config/config_def.h>
+#include <moldau/config/effective_settings.h>
 #include <moldau/declared/exported_state.h>
 #include <moldau/metadata/enforced_settings.h>
 #include <moldau/metadata/mirrors.h>
@@ -105,20 +106,61 @@ Task<Outcome<>> fetch_defaults(client::Session& session, Target& target) {
     co_return Outcome<>();
 }
 
+/// Returns the brokers' default for a topic's setting in the cluster that is restored into; empty if it is not known.
+std::string present_default(const Target& target, std::string_view key) {
+    const auto found = target.defaults.find(std::string(metadata::broker_key_of_topic_key(key)));
+    return found == target.defaults.end() ? "" : found->second;
+}
+
+/// Returns the default that was set for all brokers of the backup's cluster.
+std::optional<std::string> declared_default(const RestorePlan& plan, std::string_view key) {
+    const std::string broker_key(metadata::broker_key_of_topic_key(key));
+    const auto& declared = plan.settings.config;
+    return declared && declared->contains(broker_key) ? declared->at(broker_key).value : std::nullopt;
+}
+
+/// Returns the value with which a setting removes no record, for those that remove the newest value of a key too.
+std::optional<std::string> lossless_value(std::string_view key) {
+    if (key == "cleanup.policy") return "delete";
+    if (key.starts_with("retention.")) return "-1";
+    return std::nullopt;
+}
+
+/// Sets the defaults of the backup's cluster for the topics, where this cluster has others. An older backup lacks the
+/// defaults from the brokers' files, so its records must not expire at all. Requires: the plan has its settings.
+void keep_effective_settings(const RestoreOptions& options, const Target& target, RestorePlan& plan) {
+    const auto& recorded = plan.backup.topic_defaults;
+    std::set<std::string> unlimited;
+    for (const std::string_view view : metadata::effective_topic_keys) {
+        const std::string key(view);
+        const std::optional<std::string> declared = declared_default(plan, key);
+        const std::optional<std::string> known = recorded.contains(key) ? recorded.at(key) : declared;
+        const std::optional<std::string> value = known ? known : lossless_value(key);
+        const bool is_inherited = value == present_default(target, key) && (!declared || declared == value);
+        if (!value || is_inherited || options.settings.contains(key)) continue;
+        for (auto& [name, topic] : plan.topics) {
+            if (topic.state.config.contains(key) || (!known && !topic.has_records())) continue;
+            topic.state.config[key] = {*value};
+            if (!known && !target.cluster.topics.contains(name)) unlimited.insert(name);
+        }
+    }
+    if (!unlimited.empty())
+        plan.notes.push_back(
+            fmt::format("the backup does not have its cluster's defaults for retention and compaction, so these topics "
+                        "get none of this cluster's, and may grow until you set limits: {}",
+                        fmt::join(unlimited, ", ")));
+}
+
 /// Returns the setting that will be in force for the topic; an empty text if it is not known.
-std::string setting_of(const RestoredTopic& topic, const RestorePlan& plan, const Target& target,
-                       const std::string& key) {
-    if (topic.state.config.contains(key)) return topic.state.config.at(key).value.value_or("");
-    const std::string broker_key = "log." + key;
-    const auto& restored = plan.settings.config;
-    if (restored && restored->contains(broker_key)) return restored->at(broker_key).value.value_or("");
-    return target.defaults.contains(broker_key) ? target.defaults.at(broker_key) : "";
+std::string setting_of(const RestoredTopic& topic, const Target& target, const std::string& key) {
+    return topic.state.config.contains(key) ? topic.state.config.at(key).value.value_or("")
+                                            : present_default(target, key);
 }
 
 /// A topic may be compacted while the end of its tiering waits. With its remote segments it is tiered again.
 void drop_compaction(const RestoreOptions& options, const std::string& name, RestoredTopic& topic, const Target& target,
                      RestorePlan& plan) {
-    const std::string policy = setting_of(topic, plan, target, "cleanup.policy");
+    const std::string policy = setting_of(topic, target, "cleanup.policy");
     const auto has_segments = [](const auto& each) { return !each.second.segments.empty(); };
     if (!policy.contains("compact") || options.settings.contains("cleanup.policy") ||
         std::ranges::none_of(topic.partitions, has_segments))
@@ -134,10 +176,9 @@ void drop_compaction(const RestoreOptions& options, const std::string& name, Res
 
 void check_retention(const RestoreOptions& options, const std::string& name, const RestoredTopic& topic,
                      const Target& target, RestorePlan& plan) {
-    if (!setting_of(topic, plan, target, "cleanup.policy").contains("delete")) return;
-    const auto limit_ms = parse_number<std::int64_t>(setting_of(topic, plan, target, "retention.ms")).value_or(-1);
-    const auto limit_bytes =
-        parse_number<std::int64_t>(setting_of(topic, plan, target, "retention.bytes")).value_or(-1);
+    if (!setting_of(topic, target, "cleanup.policy").contains("delete")) return;
+    const auto limit_ms = parse_number<std::int64_t>(setting_of(topic, target, "retention.ms")).value_or(-1);
+    const auto limit_bytes = parse_number<std::int64_t>(setting_of(topic, target, "retention.bytes")).value_or(-1);
     const Timestamp now = target.now;
     bool loses_some = false;
     bool loses_all = limit_ms >= 0;
@@ -157,11 +198,8 @@ void check_retention(const RestoreOptions& options, const std::string& name, con
         name, loses_all ? "only " : "", limit_ms, limit_bytes);
     constexpr std::string_view remedy = "'--set retention.ms=-1 --set retention.bytes=-1' keeps them";
     // A whole cluster often has topics with a short retention.
-    const bool is_protected =
-        metadata::parse_boolean(setting_of(topic, plan, target, std::string(metadata::protected_key)));
-    // The former cluster may have kept these records by its defaults.
-    const bool has_own_limits = topic.state.config.contains("retention.ms") && limit_bytes < 0;
-    if ((loses_all && !options.topics.empty()) || (is_protected && (loses_all || !has_own_limits)))
+    const bool is_protected = metadata::parse_boolean(setting_of(topic, target, std::string(metadata::protected_key)));
+    if (loses_all && (!options.topics.empty() || is_protected))
         return add_loss(plan, options.accepts_loss, loss, remedy);
     plan.notes.push_back(fmt::format("{}; {}", loss, remedy));
 }
@@ -270,6 +308,7 @@ Task<Outcome<RestorePlan>> plan_restore(const RestoreContext& context, const Res
         return present != target.mirrors.topics.end() && planned != plan.topics.end() &&
                present->second.id == omission.id && present->second.source_id == planned->second.source_id;
     });
+    keep_effective_settings(options, target, plan);
     if (!options.topics.empty()) plan.settings = {};
     for (auto& [name, topic] : plan.topics) {
         complete_settings(options, plan.name, topic);

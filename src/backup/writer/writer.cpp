@@ -288,7 +288,7 @@ Task<Outcome<>> Writer::find_foreign_segments(const RoundOptions& options, Backu
 // The order makes the backup consistent. A record is deleted after its group has committed, and is committed before.
 // So the starts of the logs are read before the offsets of the groups, and their ends afterwards.
 Task<Outcome<Backup>> Writer::collect(const RoundOptions& options, RoundReport& report) {
-    Backup next{.cluster_id = cluster_id_, .forked_at = last_->forked_at};
+    Backup next{.cluster_id = cluster_id_, .forked_at = last_->forked_at, .topic_defaults = options.topic_defaults};
     MOLDAU_CO_TRY(cluster, co_await reader_->read_topics(options, next));
     RecordRound records(session_, owner_, cluster, options, *last_, next);
     const bool has_surveyed_all = co_await records.survey(!has_compared_);

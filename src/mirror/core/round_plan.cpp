@@ -1,20 +1,11 @@
 #include "round_plan.h"
 
 #include <algorithm>
-#include <array>
 
 #include <moldau/config/config_def.h>
+#include <moldau/config/effective_settings.h>
 
 namespace moldau::mirror {
-namespace {
-
-/// These are copied also where the source takes them from its brokers, because the clusters' defaults may differ.
-constexpr std::array<std::string_view, 9> effective_keys{
-    "cleanup.policy",        "delete.retention.ms",    "max.compaction.lag.ms",
-    "max.message.bytes",     "message.timestamp.type", "min.cleanable.dirty.ratio",
-    "min.compaction.lag.ms", "retention.bytes",        "retention.ms"};
-
-}  // namespace
 
 SettingChanges changes_of_settings(const SourceSettings& source, const metadata::ConfigMap& own,
                                    const Selection& selection) {
@@ -24,8 +15,8 @@ SettingChanges changes_of_settings(const SourceSettings& source, const metadata:
     for (const auto& [key, value] : own)
         if (selection.has_setting(key) && (is_of_moldau || !key.starts_with("moldau."))) changes[key] = std::nullopt;
     for (const auto& [key, setting] : source) {
-        if (!selection.has_setting(key) || (!setting.is_override && std::ranges::count(effective_keys, key) == 0))
-            continue;
+        const bool is_copied = setting.is_override || std::ranges::contains(metadata::effective_topic_keys, key);
+        if (!selection.has_setting(key) || !is_copied) continue;
         // Older brokers show a negative retention in hours as a negative number of milliseconds.
         const std::string value = key == "retention.ms" && setting.value.starts_with('-') ? "-1" : setting.value;
         if (!metadata::check_value(*metadata::find_config(metadata::topic_configs(), key), value)) continue;
