@@ -30,7 +30,8 @@ std::unique_ptr<TieredStorage> open_tiered_storage(BrokerOptions& options, runti
     if (storage) return std::move(*storage);
     options.warnings.push_back(
         fmt::format("tiered storage is off, and replicas of tiered topics stay offline: {}", storage.error().message));
-    options.node.file[std::string(metadata::remote_storage_key)] = "false";
+    // Not "false", which is the operator's way to say that health must not miss the store.
+    options.node.file.erase(std::string(metadata::remote_storage_key));
     return nullptr;
 }
 

@@ -61,7 +61,7 @@ std::string remote_metrics(const LogReports& logs, const BucketTraffic& traffic,
     by_topic("moldau_remote_failing_seconds",
              "Longest time for which a replica has failed to copy, release, delete or read tiered segments.",
              &TopicTotals::failing_seconds);
-    by_topic("moldau_remote_gaps", "Replicas with offsets that are neither local nor in a known remote segment.",
+    by_topic("moldau_remote_gaps", "Replicas with offsets that are neither local nor in the store.",
              &TopicTotals::gaps);
 
     const auto single = [&](std::string_view name, metrics::Type type, std::string_view help, std::uint64_t value) {

@@ -23,6 +23,9 @@ using Replicas = std::map<PartitionKey, std::shared_ptr<replication::Partition>>
 /// One cause may concern every partition.
 constexpr int max_warnings_a_minute = 10;
 constexpr std::string_view delete_delay_key = "moldau.remote.delete.delay.ms";
+constexpr std::string_view backup_interval_key = "moldau.remote.backup.interval.ms";
+/// A new leader audits its copies within this time, if the shard has no other audits to do.
+constexpr runtime::Duration longest_audit_pause = std::chrono::seconds(5);
 
 /// The tiered replicas of one shard. Used on it alone.
 class ShardLogs {
@@ -55,6 +58,7 @@ class ShardLogs {
             runtime::spawn(shard(), log->run(log, tasks_.enter()));
         }
         for (const auto& [key, log] : logs_) log->on_settings();
+        if (!logs_.empty() && !std::exchange(is_auditing_, true)) audits_.spawn(audit());
     }
 
     void take(const PartitionKey& key, const CopiesSnapshot& snapshot) {
@@ -70,11 +74,28 @@ class ShardLogs {
 
     Task<void> stop() {
         for (const auto& [key, log] : std::exchange(logs_, {})) log->close();
+        audits_.stop();
         co_await downloads_.close();
+        co_await audits_.join();
         co_await tasks_.close();
     }
 
  private:
+    /// Audits one log at a time, so that the requests of readers do not wait for thousands of listings.
+    Task<void> audit() {
+        while (!logs_.empty() && !audits_.is_stopped()) {
+            std::vector<std::shared_ptr<TieredLog>> due;
+            for (const auto& [key, log] : logs_)
+                if (log->needs_audit()) due.push_back(log);
+            for (; !due.empty(); due.pop_back()) {
+                if (due.back()->needs_audit()) co_await due.back()->audit();
+                co_await runtime::yield(shard());
+            }
+            co_await audits_.wait(shard().now() + std::min(tools_.settings.task_interval, longest_audit_pause));
+        }
+        is_auditing_ = false;
+    }
+
     template <class Use>
     void with_log(const PartitionKey& key, Use use) {
         if (const auto found = logs_.find(key); found != logs_.end()) use(*found->second);
@@ -94,6 +115,8 @@ class ShardLogs {
     runtime::TimePoint next_minute_ = runtime::TimePoint::min();
     int warnings_ = 0;
     runtime::Gate tasks_;
+    bool is_auditing_ = false;
+    background::Scheduler audits_{tools_.shard};
 };
 
 class BrokerStorage final : public background::Service, public node::RemotePort {
@@ -136,8 +159,7 @@ class BrokerStorage final : public background::Service, public node::RemotePort 
 
     void start(runtime::Transport& local) override {
         MOLDAU_ASSERT(feed_.has_value());
-        backups_.emplace(first_, node_, *feed_, bucket_, local,
-                         runtime::duration_of_ms(number("moldau.remote.backup.interval.ms")));
+        backups_.emplace(first_, node_, *feed_, bucket_, local, runtime::duration_of_ms(number(backup_interval_key)));
     }
 
     background::StopRule stop_rule() const override {
@@ -245,7 +267,8 @@ class BrokerStorage final : public background::Service, public node::RemotePort 
         const node::View& view = node_.view(first_);
         return is_running_ &&
                (view.partitions != applied_.partitions || view.image->configs != applied_.image->configs ||
-                view.image->topics_by_name != applied_.image->topics_by_name || has_new_topics());
+                view.image->topics_by_name != applied_.image->topics_by_name || has_new_topics() ||
+                has_state_to_back_up(*view.image) != has_state_to_back_up(*applied_.image));
     }
     bool has_new_topics() const { return feed_->recorded_topics().size() != recorded_topics_; }
 
@@ -279,7 +302,8 @@ class BrokerStorage final : public background::Service, public node::RemotePort 
             });
             replicas_ = replicas;
             // The id of the catalogue's topic names the folder of the backups.
-            feed_->on_views(has_tiered || backs_up_records(node_, *applied_.image));
+            const bool writes_backups = number(backup_interval_key) > 0 && has_state_to_back_up(*applied_.image);
+            feed_->on_views(has_tiered || writes_backups || backs_up_records(node_, *applied_.image));
             publish_loading();
         }
         is_updating_ = false;

@@ -206,12 +206,12 @@ class RestoreTest(RestoringTest):
         self.old.run("topic", "create", "plain")
         self.old.write("plain", ["old"])
         self.old.run("consume", "plain", "--group", "readers", "--from-beginning", "--max-messages", 1)
-        self.await_backup("readers")
+        name = self.await_backup("readers")["name"].split("/")[0]
         _, site, _ = self.start()
         site.run("topic", "create", "t", "plain")
         site.write("plain", ["other"])
         self.assertIn("exists already", site.rejects(*self.restore, "--execute"))
-        site.run(*self.restore, "--topics", "plain", "--execute")
+        site.run(*self.restore, f"--backup={name}", "--topics", "plain", "--execute")
         self.assertNotIn("readers", site.run("group", "list"))
 
 

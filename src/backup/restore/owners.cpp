@@ -24,6 +24,11 @@ std::optional<Backup> read_latest(const Store& store, const std::vector<BackupNa
     return std::nullopt;
 }
 
+bool has_only_metadata(const Backup& backup) {
+    return backup.unfinished.empty() && backup.deletions.empty() &&
+           std::ranges::all_of(backup.topics, [](const auto& each) { return each.second.partitions.empty(); });
+}
+
 std::unexpected<client::Failure> ask_for_owner(const Store& store, const Target& target, const Owners& owners) {
     std::string text = "the store has backups of several clusters. Choose one:";
     for (const auto& [owner, names] : owners) {
@@ -83,6 +88,12 @@ Outcome<std::vector<BackupName>> choose_owner(
     const bool has_own_records = !is_whole && found.contains(target.owner) && found.at(target.owner).has_records;
     if (has_own_records) return owners.at(target.owner);
     if (std::ranges::count_if(found, is_begun) == 1) return owners.at(std::ranges::find_if(found, is_begun)->first);
+    // A new cluster writes backups as soon as it has an ACL or a schema.
+    if (is_whole && !is_named && owners.contains(target.owner)) {
+        const std::optional<Backup> own = read_latest(store, owners.at(target.owner));
+        if (own && has_only_metadata(*own)) owners.erase(target.owner);
+    }
+    if (is_whole && owners.size() == 1) return owners.begin()->second;
     if (is_whole) return ask_for_owner(store, target, owners);
     if (found.empty()) return owners.contains(target.owner) ? owners.at(target.owner) : owners.begin()->second;
     std::erase_if(owners, [&found](const auto& each) { return !found.contains(each.first); });

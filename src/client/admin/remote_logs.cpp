@@ -67,7 +67,7 @@ Task<RemoteOverview> fetch_remote_logs(Session& session, std::optional<std::vect
 std::vector<Problem> find_remote_problems(const RemoteOverview& overview) {
     Problem gaps{
         .kind = "remote-gap",
-        .message = "Some offsets of tiered partitions are neither local nor in a known remote segment.",
+        .message = "Some offsets of tiered partitions are neither local nor in the store.",
         .remedy = "Consumers cannot read past these offsets. See 'When something fails' in docs/operating/tiering.md."};
     Problem failing{
         .kind = "remote-failing",
@@ -78,8 +78,11 @@ std::vector<Problem> find_remote_problems(const RemoteOverview& overview) {
                    .remedy = "All records stay readable meanwhile. See 'Topics' in docs/operating/tiering.md."};
     std::int64_t backlog_bytes = 0;
     std::string reason;
+    bool has_gap_reason = false;
     for (const auto& [name, replica] : overview.replicas) {
         if (replica.gap != no_offset) add_replica(gaps, name, replica);
+        if (replica.gap != no_offset && !replica.problem.empty() && !std::exchange(has_gap_reason, true))
+            gaps.message += fmt::format(" {}: {}.", to_text(name), visible(replica.problem));
         if (!replica.ending_problem.empty()) {
             if (ending.message.empty())
                 ending.message =
@@ -109,10 +112,10 @@ std::vector<Problem> find_remote_problems(const RemoteOverview& overview) {
     for (const auto& [broker, text] : overview.backup_obstacles)
         problems.push_back(
             {.kind = "remote-backup",
-             .message = fmt::format("The cluster backs up records, but broker {} cannot write backups: {}.", broker,
-                                    visible(text)),
+             .message = fmt::format("Broker {} cannot write backups: {}.", broker, visible(text)),
              .remedy =
-                 "Correct its server.properties, and restart it. 'moldau remote check' tests the store's settings.",
+                 "Correct its server.properties, and restart it. 'moldau remote check' tests the store's settings. To "
+                 "do without a store, back up no records, and set remote.log.storage.system.enable=false.",
              .nodes = {broker}});
     if (!overview.backup_omission.empty())
         problems.push_back(

@@ -4,6 +4,7 @@
 
 #include <moldau/base/log.h>
 #include <moldau/client/admin/configs.h>
+#include <moldau/config/effective_settings.h>
 #include <moldau/metadata/mirrors.h>
 #include <moldau/metadata/tiered_topics.h>
 #include <moldau/metadata/topic_name.h>
@@ -35,6 +36,13 @@ bool holds_records(const metadata::ConfigView& config, const std::string& topic)
     return metadata::parse_boolean(config.topic_value(topic, "moldau.remote.backup.records").value_or("false"));
 }
 
+std::map<std::string, std::string> topic_defaults_in(const metadata::ConfigView& config) {
+    std::map<std::string, std::string> defaults;
+    for (const std::string_view key : metadata::effective_topic_keys)
+        if (const auto value = config.topic_value(metadata::ConfigMap(), key)) defaults.emplace(key, *value);
+    return defaults;
+}
+
 std::string address_of(const metadata::BrokerRegistration& broker) {
     return broker.endpoints.empty() ? ""
                                     : to_text(runtime::Endpoint{broker.endpoints[0].host, broker.endpoints[0].port});
@@ -56,6 +64,10 @@ bool backs_up_records(const node::Node& node, const metadata::Image& image) {
     });
 }
 
+bool has_state_to_back_up(const metadata::Image& image) {
+    return !image.topics_by_name.empty() || !image.acls.empty() || !image.client_quotas.empty();
+}
+
 Backups::Backups(runtime::Shard& shard, const node::Node& node, Feed& feed, Bucket& bucket, runtime::Transport& local,
                  runtime::Duration interval)
     : shard_(shard),
@@ -75,7 +87,8 @@ void Backups::on_topics_changed() {
 
 bool Backups::owes_backups() const {
     const metadata::Image& image = *node_.view(shard_).image;
-    return background::has_duty(image, node_.options().id, metadata::tiering_feature) && backs_up_records(node_, image);
+    if (!background::has_duty(image, node_.options().id, metadata::tiering_feature)) return false;
+    return writes_backups_ ? has_state_to_back_up(image) : backs_up_records(node_, image);
 }
 
 std::string Backups::obstacle() const {
@@ -110,7 +123,7 @@ Task<void> Backups::run() {
         if (writes_backups_) overdue_at_ = began + time_for_packs(interval_) + shortest_backup_interval;
         backup::RoundReport report = owner ? co_await run_round(*owner) : backup::RoundReport();
         if (scheduler_.is_stopped()) break;
-        // The topic is created within moments of the setting, so only a second round without it is a failure.
+        // The topic is created within moments, so only a second round without it is a failure.
         if (std::exchange(has_lacked_topic, !owner && owes_backups()) && has_lacked_topic)
             report.problem =
                 fmt::format("the topic {} cannot be created; see the broker's log", metadata::remote_metadata_topic);
@@ -273,7 +286,8 @@ backup::RoundOptions Backups::round_options(TopicId owner, bool replaces_others)
             .write_sequence = [this](std::int64_t sequence) { return record_sequence(sequence); },
             .replaces_others = replaces_others,
             .expects_backups = metadata::has_written_backups(*node_.view(shard_).image, owner),
-            .renewal_ms = std::max(interval_ * intervals_per_renewal, shortest_renewal) / std::chrono::milliseconds(1)};
+            .renewal_ms = std::max(interval_ * intervals_per_renewal, shortest_renewal) / std::chrono::milliseconds(1),
+            .topic_defaults = topic_defaults_in(node_.config(*node_.view(shard_).image))};
 }
 
 backup::TopicRule Backups::rule_of(const std::string& topic) const {

@@ -16,6 +16,8 @@ namespace moldau::remote {
 
 /// Returns whether the backups hold the records of any topic.
 bool backs_up_records(const node::Node& node, const metadata::Image& image);
+/// Returns false for a new cluster. Its first broker must not create the catalogue's topic before the others are there.
+bool has_state_to_back_up(const metadata::Image& image);
 
 class Backups {
  public:
@@ -38,10 +40,10 @@ class Backups {
 
  private:
     runtime::Task<void> run();
-    /// Returns `nullopt` if another broker writes the backups, or nothing has ever needed the store.
+    /// Returns `nullopt` if another broker writes the backups, or the catalogue's topic does not exist yet.
     std::optional<TopicId> find_owner() const;
     runtime::Task<backup::RoundReport> run_round(TopicId owner);
-    /// Returns whether this broker must write backups, because the cluster backs up records.
+    /// Returns whether this broker must write backups. With an interval of 0, only backed up records demand that.
     bool owes_backups() const;
     /// Sets metadata::backup_owner_key.
     runtime::Task<void> record_owner(TopicId owner);

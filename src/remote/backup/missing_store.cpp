@@ -1,5 +1,8 @@
-// Takes the place of the remote storage on a broker without a store, and reports if the cluster expects backups.
+// Takes the place of the remote storage on a broker without a store, and reports if the operator expects backups.
 
+#include <algorithm>
+
+#include <moldau/metadata/tiered_topics.h>
 #include <moldau/protocol/messages/back_up_records.h>
 #include <moldau/protocol/messages/describe_remote_logs.h>
 #include <moldau/remote/remote_storage.h>
@@ -9,6 +12,16 @@
 
 namespace moldau::remote {
 namespace {
+
+bool names_store(std::string_view key) {
+    return key.starts_with("rsm.config.") || key.starts_with("remote.log.storage.manager.");
+}
+
+bool has_lost_all_stores(const metadata::Image& image) {
+    const auto has_store = [](const auto& each) { return announces(each.second.features, metadata::tiering_feature); };
+    return image.find_config({metadata::ResourceType::broker, ""}, metadata::backup_owner_key) != nullptr &&
+           std::ranges::none_of(image.brokers, has_store);
+}
 
 class MissingStore final : public background::Service, public node::RemotePort {
  public:
@@ -48,7 +61,12 @@ class MissingStore final : public background::Service, public node::RemotePort {
 
     bool is_needed(runtime::Shard& shard) const {
         const node::View& view = node_.view(shard);
-        return view.image != nullptr && backs_up_records(node_, *view.image);
+        if (view.image == nullptr) return false;
+        if (backs_up_records(node_, *view.image)) return true;
+        // The operator has turned the store off.
+        if (node_.options().file.contains(metadata::remote_storage_key)) return false;
+        return std::ranges::any_of(node_.options().file, [](const auto& each) { return names_store(each.first); }) ||
+               has_lost_all_stores(*view.image);
     }
 
     runtime::Shard& first_;

@@ -55,7 +55,7 @@ Task<void> Feed::create_topic([[maybe_unused]] runtime::Gate::Hold hold) {
     for (std::string problem; !is_closed_ && is_needed_ && !topic_.find();) {
         const Result<> created = co_await topic_.create();
         if (!created && std::exchange(problem, created.error().message) != created.error().message)
-            log::warn("nothing is tiered yet: {}", problem);
+            log::warn("nothing is tiered or backed up yet: {}", problem);
         if (!is_closed_) co_await closed_.wait(shard_.now() + creation_backoff);
     }
     is_creating_ = false;

@@ -355,6 +355,7 @@ LogReport TieredLog::report() {
     report.copied_end = tiering::covered_end(committed_chain(), log().local_start());
     if (storage::has_remote_part(log().config().tiering) && !partition_->is_adopting())
         report.gap = find_gap().value_or(no_offset);
+    if (can_audit()) report_lost(report);
     if (log().config().tiering == Tiering::copying && report.copied_end < log().files().active_segment_base())
         report.backlog_bytes = log().files().bytes_from(log().files().segment_base(report.copied_end)) -
                                log().files().active_segment_bytes();

@@ -73,6 +73,11 @@ class TieredLog final : public replication::RemoteLog {
     /// Lets those who wait for a download try again.
     void notify();
     LogReport report();
+    /// Returns whether audit() has work now.
+    bool needs_audit() const;
+    /// Compares the copies of a leader with the store, so that report() names lost ones before a reader meets them.
+    /// Requires: needs_audit(), and no other call is in progress.
+    runtime::Task<void> audit();
 
     Result<std::optional<replication::RemoteRecords>> read(const storage::ReadRequest& request,
                                                            bool lists_aborted) override;
@@ -182,6 +187,12 @@ class TieredLog final : public replication::RemoteLog {
     runtime::Task<Result<bool>> replace_damaged();
     runtime::Task<Result<>> replace(tiering::SegmentPtr damaged);
 
+    // Lost copies: tiered_log_audit.cpp.
+    bool can_audit() const;
+    runtime::Task<Result<>> list_copies();
+    /// Adds the copies that the last audit has missed, as far as the log still needs them.
+    void report_lost(LogReport& report) const;
+
     // Reading: tiered_log_reading.cpp. A result without a value means that a download is pending.
     Result<std::optional<replication::RemoteRecords>> read_downloaded(const storage::ReadRequest& request,
                                                                       bool lists_aborted);
@@ -206,6 +217,9 @@ class TieredLog final : public replication::RemoteLog {
     std::map<Uuid, tiering::SegmentPtr> damaged_;      ///< by their ids
     std::optional<runtime::TimePoint> damaged_since_;  ///< without another replica replacing one of them
     runtime::TimePoint next_handover_at_ = runtime::TimePoint::min();
+    std::vector<tiering::Link> lost_;  ///< by the last audit: offsets that neither the store nor this replica has
+    runtime::TimePoint next_audit_at_ = runtime::TimePoint::min();
+    runtime::TimePoint next_listing_at_ = runtime::TimePoint::min();
     bool is_due_ = false;  ///< the task should not wait for its interval
     std::optional<runtime::TimePoint> failing_since_;
     std::optional<runtime::TimePoint> copy_failing_since_;  ///< while it leads

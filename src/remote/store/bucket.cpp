@@ -1,7 +1,9 @@
 #include "store/bucket.h"
 
 #include <algorithm>
+#include <map>
 #include <ranges>
+#include <set>
 
 #include <moldau/backup/store.h>
 #include <moldau/metadata/tiered_topics.h>
@@ -158,6 +160,25 @@ Task<Result<>> Bucket::confirm(runtime::Shard& home, const RemoteSegment& segmen
         MOLDAU_CHECK(get_exactly(key_of(segment, ObjectKind::indexes), last_byte_of(manifest.indexes_bytes)));
         MOLDAU_CHECK(get_exactly(key_of(segment, ObjectKind::log), last_byte_of(segment.size_bytes)));
         return {};
+    });
+}
+
+Task<Result<std::vector<tiering::SegmentPtr>>> Bucket::find_missing(runtime::Shard& home,
+                                                                    const std::vector<tiering::SegmentPtr>& segments) {
+    return run(home, Operation::download, [this, &segments]() -> Result<std::vector<tiering::SegmentPtr>> {
+        std::set<std::string> folders;
+        std::map<std::string, std::uint64_t> sizes;
+        const auto add = [&sizes](objects::ObjectEntry entry) { sizes[std::move(entry.key)] = entry.size_bytes; };
+        std::vector<tiering::SegmentPtr> missing;
+        for (const tiering::SegmentPtr& segment : segments) {
+            const std::string key = key_of(*segment, ObjectKind::log);
+            if (const auto [folder, is_new] = folders.insert(key.substr(0, key.rfind('/') + 1)); is_new)
+                MOLDAU_CHECK(options_.store.list(*folder, add));
+            const auto is_listed = [&](ObjectKind kind) { return sizes.contains(key_of(*segment, kind)); };
+            if (!std::ranges::all_of(tiering::object_kinds, is_listed) || sizes.at(key) < segment->size_bytes)
+                missing.push_back(segment);
+        }
+        return missing;
     });
 }
 

@@ -5,6 +5,7 @@
 #include <array>
 #include <atomic>
 #include <string>
+#include <vector>
 
 #include <moldau/remote/remote_storage.h>
 #include <moldau/storage/segment_export.h>
@@ -47,6 +48,10 @@ class Bucket {
     runtime::Task<Result<>> remove(runtime::Shard& home, const tiering::RemoteSegment& segment);
     /// Succeeds if this broker can read all three objects, and they have their sizes.
     runtime::Task<Result<>> confirm(runtime::Shard& home, const tiering::RemoteSegment& segment);
+    /// Returns those of `segments` that lack an object, or whose records are cut short, in the same order. It lists
+    /// their folders, and reads nothing.
+    runtime::Task<Result<std::vector<tiering::SegmentPtr>>> find_missing(
+        runtime::Shard& home, const std::vector<tiering::SegmentPtr>& segments);
     /// Returns true if any of them exists. A copy's id is unique, so no other store has one.
     runtime::Task<Result<bool>> has_any_object(runtime::Shard& home, const tiering::RemoteSegment& segment);
 

@@ -54,8 +54,10 @@ class PlainStore::Access final : public StoreAccess, public std::enable_shared_f
     }
 
     Result<> list(const std::string& prefix, const std::function<void(objects::ObjectEntry)>& visit) override {
-        // A leader lists that folder before it writes a pack.
-        if (!prefix.ends_with("/backups/")) previous_listing_ = std::exchange(last_listing_, store_.clock_.wall_time());
+        // A leader lists the backups before it writes a pack, and the folder of its partition in an audit.
+        const bool is_of_leader =
+            prefix.ends_with("/backups/") || (std::ranges::count(prefix, '/') >= 2 && !prefix.contains("moldau/"));
+        if (!is_of_leader) previous_listing_ = std::exchange(last_listing_, store_.clock_.wall_time());
         if (store_.fails()) return unavailable();
         for (const auto& [key, bytes] : store_.objects_)
             if (key.starts_with(prefix)) visit({key, bytes.size()});
