@@ -47,4 +47,9 @@ Merge merge_schemas(std::span<const TopicRecord> present, std::span<const TopicR
 /// Returns the topic of a subject that ends in -key or -value. Any topic may use another subject.
 std::optional<std::string_view> sole_topic_of(std::string_view subject);
 
+/// Returns whether the records of `topic` may carry the id.
+bool may_carry(std::string_view topic, const MergedId& id);
+/// Says why a taken id was not added.
+std::string describe_collision(const MergedId& id);
+
 }  // namespace moldau::registry

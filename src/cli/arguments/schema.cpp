@@ -134,17 +134,15 @@ void define_schema_delete(CLI::App& group, Plan& plan) {
 
 void define_schema_set_highest_id(CLI::App& group, Plan& plan) {
     auto asked = std::make_shared<SchemaSetHighestId>();
-    CLI::App& command = *group.add_subcommand(
-        "set-highest-id",
-        "Set the highest used schema id. Ids above it are assigned to new schemas, even if they were used before");
-    command.add_option("ID", asked->id, "Must be at least the highest schema id that any record uses")
+    CLI::App& command = *group.add_subcommand("set-highest-id", "Set the schema id after which new ones begin");
+    command.add_option("ID", asked->id, "At least the highest id that the registry has given")
         ->required()
         ->check(whole_number(0))
         ->option_text(" ");
     finish_schema_command(
         command, plan, asked,
-        "Use this command after a schema was imported with an id that is too high. First delete that schema's\n"
-        "versions permanently. Ids above ID are assigned again, so old records with such an id would be misread.\n"
+        "It can be lowered only after an import of an id above 2,000,000,000. First delete that schema's versions\n"
+        "permanently.\n"
         "For a context, use --registry URL/contexts/.name.\n"
         "\nExamples:\n  moldau schema set-highest-id 10000");
 }

@@ -2,6 +2,8 @@
 #include <map>
 #include <set>
 
+#include <fmt/ranges.h>
+
 #include <moldau/registry/merge.h>
 
 #include "store.h"
@@ -72,7 +74,8 @@ class Merger {
             if (const std::optional<Key> key = Key::parse(record.key); key && key->type == KeyType::noop)
                 if (const auto [context, name] = split_subject(key->subject);
                     name == highest_id_subject && earlier_.highest_id(context) > present_.highest_id(context))
-                    append(highest_id_record(context, earlier_.highest_id(context)));
+                    append(highest_id_record(context, earlier_.highest_id(context),
+                                             std::max(earlier_.id_floor(context), present_.id_floor(context))));
         for (auto& [name, id] : ids_) merge_.ids.push_back(std::move(id));
         return std::move(merge_);
     }
@@ -133,6 +136,17 @@ Merge merge_schemas(std::span<const TopicRecord> present, std::span<const TopicR
 std::optional<std::string_view> sole_topic_of(std::string_view subject) {
     const std::string_view topic = topic_of_subject(subject);
     return topic == split_subject(subject).name ? std::nullopt : std::optional(topic);
+}
+
+bool may_carry(std::string_view topic, const MergedId& id) {
+    return std::ranges::any_of(
+        id.subjects, [topic](const std::string& each) { return sole_topic_of(each).value_or(topic) == topic; });
+}
+
+std::string describe_collision(const MergedId& id) {
+    return fmt::format(
+        "this cluster has given the id {} of subject '{}', or a version that it refers to, to another schema", id.id,
+        fmt::join(id.subjects, "', '"));
 }
 
 }  // namespace moldau::registry

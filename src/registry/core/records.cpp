@@ -30,9 +30,9 @@ std::optional<Key> Key::parse(std::string_view text) {
     return key;
 }
 
-Record highest_id_record(std::string_view context, std::int32_t id) {
+Record highest_id_record(std::string_view context, std::int32_t id, std::int32_t floor) {
     return {Key{KeyType::noop, join_subject({context, highest_id_subject})}.text(),
-            Json().begin_object().field("id", id).end_object().take()};
+            Json().begin_object().field("id", id).field("floor", floor).end_object().take()};
 }
 
 std::string Key::text() const {

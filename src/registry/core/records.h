@@ -27,6 +27,7 @@ struct Key {
 
 /// The subject, in each context, of the NOOP record whose value holds the highest id.
 inline constexpr std::string_view highest_id_subject = "moldau.highest.id";
-Record highest_id_record(std::string_view context, std::int32_t id);
+/// `floor`: see Store::id_floor().
+Record highest_id_record(std::string_view context, std::int32_t id, std::int32_t floor);
 
 }  // namespace moldau::registry

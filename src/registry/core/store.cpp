@@ -66,8 +66,9 @@ bool Store::apply(const Key& key, std::optional<boost::json::object> value) {
             if (value) clear_deleted(key.subject);
             return true;
         case KeyType::noop:
-            if (value && split_subject(key.subject).name == highest_id_subject)
-                if (const auto id = number_of(*value, "id")) set_highest_id(split_subject(key.subject).context, *id);
+            if (!value || split_subject(key.subject).name != highest_id_subject) return true;
+            if (const auto floor = number_of(*value, "floor")) raise_highest_id(key.subject, *floor);
+            if (const auto id = number_of(*value, "id")) set_highest_id(split_subject(key.subject).context, *id);
             return true;
     }
     return false;
@@ -155,13 +156,20 @@ void Store::clear_deleted(std::string_view subject) {
 }
 
 void Store::raise_highest_id(std::string_view subject, SchemaId id) {
-    SchemaId& highest = contexts_[std::string(split_subject(subject).context)].highest_id;
-    highest = std::max(highest, id);
+    Context& context = contexts_[std::string(split_subject(subject).context)];
+    context.highest_id = std::max(context.highest_id, id);
+    if (id <= max_ordinary_id) context.id_floor = std::max(context.id_floor, id);
 }
 
 void Store::set_highest_id(std::string_view context, SchemaId id) {
-    SchemaId& highest = contexts_[std::string(context)].highest_id;
-    highest = id >= highest ? id : std::max(id, highest_used_id(context));
+    Context& ids = contexts_[std::string(context)];
+    if (id <= max_ordinary_id) ids.id_floor = std::max(ids.id_floor, id);
+    ids.highest_id = id >= ids.highest_id ? id : std::max({id, ids.id_floor, highest_used_id(context)});
+}
+
+SchemaId Store::id_floor(std::string_view context) const {
+    const auto found = contexts_.find(context);
+    return found == contexts_.end() ? 0 : found->second.id_floor;
 }
 
 const Versions& Store::versions(std::string_view subject) const {

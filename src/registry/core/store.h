@@ -45,6 +45,9 @@ struct IdEntry {
     std::set<VersionKey> users;  ///< never empty
 };
 
+/// Only an import leads to higher ids. Above it the ids are about to run out, so they may be lowered.
+inline constexpr SchemaId max_ordinary_id = 2'000'000'000;
+
 class Store {
  public:
     /// Applies a record. Returns false, and changes nothing but the highest id, if it is unknown or broken.
@@ -64,6 +67,8 @@ class Store {
     std::vector<SchemaId> ids_by_words(std::string_view context, std::uint64_t hash) const;
     /// Returns the id after which new ones begin: the highest that the context has ever had, unless it was set lower.
     SchemaId highest_id(std::string_view context) const;
+    /// Returns the highest id up to max_ordinary_id that the context has ever had. highest_id() never falls below it.
+    SchemaId id_floor(std::string_view context) const;
     /// Returns the highest id that a version has, deleted or not; 0 if there is none.
     SchemaId highest_used_id(std::string_view context) const;
     std::size_t id_count() const;
@@ -89,6 +94,7 @@ class Store {
         std::unordered_map<SchemaId, IdEntry> ids;
         std::set<std::pair<std::uint64_t, SchemaId>> by_words;
         SchemaId highest_id = 0;
+        SchemaId id_floor = 0;
     };
     using GuidIndex = std::set<std::tuple<std::string, std::string, SchemaId>>;  // GUID, context, id
 
@@ -99,7 +105,7 @@ class Store {
     /// Gives an id its definition, or with null removes the id.
     void set_id(const std::string& context, SchemaId id, StoredPtr stored);
     void raise_highest_id(std::string_view subject, SchemaId id);
-    /// Lowers it too, but not below an id in use.
+    /// Lowers it too, but not below an id in use or the floor.
     void set_highest_id(std::string_view context, SchemaId id);
 
     Subjects subjects_;

@@ -29,7 +29,7 @@ Outcome<> check_unreferenced(const Store& store, const VersionKey& key, std::str
 /// Compaction removes the records of permanently deleted versions. Without this record their ids would be given again.
 Record record_of_highest_id(const Store& store, std::string_view subject) {
     const std::string_view context = split_subject(subject).context;
-    return highest_id_record(context, store.highest_id(context));
+    return highest_id_record(context, store.highest_id(context), store.id_floor(context));
 }
 
 }  // namespace
@@ -148,10 +148,19 @@ Outcome<Change> update_highest_id(const Store& store, std::string_view context, 
                                    "id that is not lower.",
                                    user.version, user.subject, used));
     }
+    // No registry gives as many ids as lie between this one and the imported ones.
+    constexpr SchemaId max_lowered_id = max_ordinary_id - 100'000'000;
+    const SchemaId floor = store.id_floor(context);
+    const SchemaId highest = store.highest_id(context);
+    if (id < floor || (id < highest && id > max_lowered_id))
+        return problem(Code::not_permitted,
+                       fmt::format("The ids up to {} may have been given, and records may still carry them. No id is "
+                                   "given twice.",
+                                   id < floor ? floor : highest));
     return Change{.response = Json().begin_object().field("id", id).end_object().take(),
-                  .records = {highest_id_record(context, id)},
+                  .records = {highest_id_record(context, id, floor)},
                   .summary = fmt::format("changed the highest id of the context '{}' from {} to {}",
-                                         context.empty() ? "." : context, store.highest_id(context), id)};
+                                         context.empty() ? "." : context, highest, id)};
 }
 
 }  // namespace moldau::registry

@@ -390,6 +390,21 @@ TEST_F(RegistryApi, HighestIdIsLoweredOnceItsVersionsAreGone) {
     }
 }
 
+TEST_F(RegistryApi, RepairGivesNoIdOfAPermanentlyDeletedSchemaAgain) {
+    add("gone", empty_record);
+    put("/mode/high", R"({"mode":"IMPORT"})");
+    add("high", with_optional, R"("id":2147483647)");
+    for (const std::string subject : {"gone", "high"}) {
+        remove("/subjects/" + subject);
+        remove("/subjects/" + subject + "?permanent=true");
+    }
+    compact_and_restart();
+    EXPECT_EQ(put("/schemas/highest-id", R"({"id":0})").error(), 42205);
+    EXPECT_EQ(put("/schemas/highest-id", R"({"id":2147483646})").error(), 42205);
+    EXPECT_EQ(put("/schemas/highest-id", R"({"id":1})").id(), 1);
+    EXPECT_EQ(add("new", with_required).id(), 2);
+}
+
 TEST_F(RegistryApi, BadRequestsAreRejectedWithoutAWrite) {
     EXPECT_EQ(post("/subjects/s/versions", "{").error(), 400);
     EXPECT_EQ(post("/subjects/s/versions", std::string(100'000, '[')).error(), 400);
