@@ -10,6 +10,7 @@
 
 #include <moldau/metadata/enforced_settings.h>
 #include <moldau/metadata/retention_defaults.h>
+#include <moldau/metadata/topic_name.h>
 
 namespace moldau::controller {
 namespace {
@@ -17,25 +18,6 @@ namespace {
 using metadata::ConfigView;
 using metadata::Image;
 using metadata::ResourceType;
-using metadata::TopicConfig;
-
-/// Returns how `after` removes records that `before` keeps; an empty text if it removes none.
-std::string find_loss(const TopicConfig& before, const TopicConfig& after) {
-    const auto is_lower = [&](std::int64_t TopicConfig::* limit) {
-        return after.cleanup_delete && after.*limit >= 0 &&
-               (!before.cleanup_delete || before.*limit < 0 || after.*limit < before.*limit);
-    };
-    if (is_lower(&TopicConfig::retention_ms))
-        return fmt::format("retention would delete records older than {} ms", after.retention_ms);
-    if (is_lower(&TopicConfig::retention_bytes))
-        return fmt::format("retention would cut each partition to {} bytes", after.retention_bytes);
-    if (after.cleanup_compact && !before.cleanup_compact) return "compaction would remove the older values of keys";
-    if (after.cleanup_compact && (after.min_compaction_lag_ms < before.min_compaction_lag_ms ||
-                                  after.delete_retention_ms < before.delete_retention_ms))
-        return "compaction would remove records earlier";
-    if (before.is_tiered && !after.is_tiered) return "turning off its tiered storage would delete its remote segments";
-    return "";
-}
 
 /// The extremes that the server.properties of a broker of an earlier release may have.
 const std::vector<Properties>& extreme_files() {
@@ -89,7 +71,8 @@ class RetentionComparison {
     ApiError check(const std::string& topic) const {
         if (!metadata::is_protected(before_, topic) && !metadata::is_protected(after_, topic)) return {};
         for (std::size_t i = 0; i < views_.size(); ++i) {
-            std::string loss = find_loss(views_[i].at(before_).topic(topic), views_[i].at(after_).topic(topic));
+            std::string loss =
+                metadata::find_loss(topic, views_[i].at(before_).topic(topic), views_[i].at(after_).topic(topic));
             if (loss.empty()) continue;
             if (i >= known_views_)
                 loss = "it may lose records, depending on the server.properties of a broker of an earlier release";
@@ -124,9 +107,11 @@ ApiError check_protection(const Image& before, const Image& after, const ConfigV
     const RetentionComparison comparison(before, after, config);
     if (!comparison.changes_defaults()) return {};
     for (const auto& [resource, settings] : after.configs)
-        if (resource.type == ResourceType::topic)
+        if (resource.type == ResourceType::topic && settings.find(metadata::protected_key) != nullptr)
             if (ApiError error = comparison.check(resource.name); error.is_error()) return error;
-    return {};
+    // The brokers create their own topics with a policy, but any client may have created that of the registry.
+    if (after.find_topic(metadata::registry_topic) == nullptr) return {};
+    return comparison.check(std::string(metadata::registry_topic));
 }
 
 }  // namespace moldau::controller

@@ -14,7 +14,6 @@
 
 #include "api_error.h"
 #include "assignment.h"
-#include "catalogue_guard.h"
 #include "config_control.h"
 #include "rule_check.h"
 
@@ -341,7 +340,7 @@ Steps TopicControl::remove(const protocol::DeleteTopicsRequest& request,
         }
     }
     for (const auto& [id, topic] : removed) {
-        if (metadata::is_protected(image, topic->name) || is_needed_catalogue(image, topic->name)) {
+        if (metadata::is_protected(image, topic->name)) {
             add(topic->name, id,
                 {ErrorCode::policy_violation, "The topic is protected; set moldau.protected=false first."});
             continue;

@@ -96,6 +96,7 @@ class OldDisksTest(CopiedDisks):
         self.back_up("t")
         schema_id = self.old_registry.register("early", avro_record("Early", "cents"))
         backups.wait_for(self.root, lambda each: each["schemas"])
+        self.old.run("topic", "alter", "_schemas", "--add", "moldau.protected=false")
         self.old.run("topic", "delete", "_schemas")
         last = backups.wait_for(self.root, lambda each: not each["schemas"])
         self.old_node.kill()

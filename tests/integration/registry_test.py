@@ -169,8 +169,22 @@ class RegistryTest(Case):
                 member.terminate()
         self.assertEqual(self.registry.register("t", avro_record("T")), 2)
 
-    def test_deleted_topic_empties_the_registry(self):
+    def test_highest_id_is_not_lowered_to_ids_that_were_given(self):
+        for name in "AB":
+            self.registry.register(name, avro_record(name))
+        integration.run("schema", "delete", "B", "--permanent", "--registry", self.registry.url)
+        done = integration.run("schema", "set-highest-id", "1", "--registry", self.registry.url, check=False)
+        self.assertIn("ids up to 2", done.stderr)
+        self.assertEqual(self.registry.register("C", avro_record("C")), 3)
+
+    def test_topic_is_deleted_only_once_its_protection_is_lifted(self):
+        self.create_schemas_topic("compact")
         self.registry.register("s", avro_record("R"))
+        for flags in ((), ("--dry-run",)):
+            self.assertIn("moldau.protected", cli(self.broker, "topic", "delete", "_schemas", *flags).stderr)
+        for setting in ("log.cleaner.delete.retention.ms=1000", "log.retention.ms=1000"):
+            self.assertEqual(cli(self.broker, "config", "alter", "--brokers", "--add", setting).returncode, 0)
+        cli(self.broker, "topic", "alter", "_schemas", "--add", "moldau.protected=false")
         self.assertEqual(cli(self.broker, "topic", "delete", "_schemas").returncode, 0)
         self.assertEqual(self.registry.get("/subjects"), [])
         self.assertEqual(self.registry.register("t", avro_record("T")), 1)

@@ -172,6 +172,7 @@ class SchemasTest(WholeBackups):
         self.assertEqual(site.read("pay"), RECORDS)
 
     def test_deleted_topic_of_schemas_is_restored_by_its_name(self):
+        self.old.run("topic", "alter", "_schemas", "--add", "moldau.protected=false")
         self.old.run("topic", "delete", "_schemas")
         self.old.run(*self.restore, "--topics", "_schemas", "--execute")
         self.assert_schema(self.old_registry)

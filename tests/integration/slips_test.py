@@ -70,9 +70,6 @@ class PatternTest(NodeTest):
         self.assertIn("_schemas", self.site.run("topic", "list", ".*"))
         self.site.run("topic", "delete", ".*")
         self.assertEqual(self.topics(), {"_schemas"})
-        done = self.site.attempt("topic", "delete", "_schemas")
-        self.assertEqual(done.returncode, 0)
-        self.assertIn("ids begin again", done.stderr)
 
 
 class ProtectionTest(NodeTest):

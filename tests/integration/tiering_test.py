@@ -243,7 +243,6 @@ class DeletionTest(OneNode):
         self.fill()
         catalogue = "__remote_log_metadata"
         self.site.run("topic", "alter", ".*", "--add", "retention.ms=999999999")
-        self.assertIn("internal", self.site.rejects("topic", "delete", catalogue))
         self.assertIn("protected", self.site.rejects("topic", "delete", catalogue, "--internal"))
         for change in ("--add=retention.ms=1", "--delete=retention.ms", "--add=remote.storage.enable=true"):
             self.site.rejects("config", "alter", "--topic", catalogue, change)

@@ -98,8 +98,8 @@ class UndoTest(RestoringTest):
 
     def test_objects_that_a_lost_catalogue_named_are_no_orphans(self):
         self.fill("t")
-        self.old.run("config", "alter", "--topic", "__remote_log_metadata", "--add", "moldau.protected=false")
-        self.old.run("topic", "delete", "--internal", "__remote_log_metadata")
+        self.old.run("topic", "alter", "__remote_log_metadata", "--add", "moldau.protected=false")
+        self.old.run("topic", "delete", "__remote_log_metadata")
 
         def find_problems():
             done = self.old.attempt("remote", "orphans", *self.restore[2:], "-o", "json")

@@ -20,8 +20,14 @@ inline constexpr std::string_view protected_key = "moldau.protected";
 /// As teams_feature, for protected_key.
 inline constexpr std::string_view protection_feature = "moldau.protection";
 
+/// Returns true for the topics that hold the state of the brokers or of the registry.
+bool is_protected_by_default(std::string_view topic);
 /// Returns whether clients may neither delete nor trim the topic. A restore may delete a topic that has never opened.
 bool is_protected(const Image& image, std::string_view topic);
+
+struct TopicConfig;
+/// Returns how the settings `after` remove records of the topic that `before` keeps; an empty text if they remove none.
+std::string find_loss(std::string_view topic, const TopicConfig& before, const TopicConfig& after);
 
 /// Returns true for a setting that can only be set for all brokers, and not in server.properties.
 bool is_cluster_state(std::string_view key);

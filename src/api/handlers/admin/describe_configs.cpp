@@ -7,6 +7,7 @@
 #include <moldau/api/security.h>
 #include <moldau/base/number.h>
 #include <moldau/metadata/configs.h>
+#include <moldau/metadata/enforced_settings.h>
 #include <moldau/metadata/mirrors.h>
 #include <moldau/metadata/topic_name.h>
 #include <moldau/protocol/messages/describe_configs.h>
@@ -54,7 +55,12 @@ Described describe_broker(const Call& call, const metadata::ConfigView& view, st
 Described describe_topic(const metadata::Image& image, const metadata::ConfigView& view, std::string_view name) {
     Described described{.configs = view.describe_topic(name)};
     const auto owned = metadata::settings_owned_by_mirror(image, name);
-    for (DescribedConfig& config : described.configs) config.read_only = owned.contains(config.name);
+    for (DescribedConfig& config : described.configs) {
+        config.read_only = owned.contains(config.name);
+        const bool is_default = config.source == metadata::ConfigSource::default_value;
+        if (config.name == metadata::protected_key && is_default && metadata::is_protected_by_default(name))
+            config.value = "true";
+    }
     return described;
 }
 
