@@ -227,6 +227,10 @@ void ApiServices::set_balancer(BalancePort& balancer) {
     for (const auto& shell : shells_) shell->balance = &balancer;
 }
 
+void ApiServices::set_tables(TablePort& tables) {
+    for (const auto& shell : shells_) shell->tables = &tables;
+}
+
 Authorizer& ApiServices::first_authorizer() {
     return shells_.front()->authorizer;
 }

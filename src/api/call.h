@@ -33,6 +33,7 @@ class BalancePort;
 class CheckedProduces;
 struct ClientTelemetry;
 struct Security;
+class TablePort;
 class TopicListings;
 class TransactionalAppends;
 
@@ -51,6 +52,7 @@ struct Shell {
     ClientTelemetry* telemetry = nullptr;  ///< null without an HTTP listener
     std::shared_ptr<CheckedProduces> checked_produces{};  ///< null without a checker
     BalancePort* balance = nullptr;
+    TablePort* tables = nullptr;  ///< null on a controller's listener
     std::shared_ptr<TopicListings> topic_listings{};  ///< null until a client needs one
     unsigned session_shard = 0;  ///< keeps the fetch sessions that begin here: this one, unless it is a spare shard
     std::shared_ptr<std::size_t> lent_bytes = std::make_shared<std::size_t>(0);  ///< of its LentFrames

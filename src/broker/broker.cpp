@@ -61,7 +61,7 @@ Broker::Broker(const runtime::World& world, runtime::Shard& control, Options opt
     node_.set_server(server_);
     services_.push_back(mirror::make_mirrors(world, node_, std::move(options.mirrors)));
     if (options.has_balancer) services_.push_back(balance::make_balancer(first_, node_, apis_));
-    if (options.tables) services_.push_back(tables::make_tables(first_, node_, std::move(*options.tables)));
+    if (options.tables) services_.push_back(tables::make_tables(first_, node_, apis_, std::move(*options.tables)));
     if (options.remote) {
         services_.push_back(remote::make_remote_storage(world, node_, std::move(*options.remote)));
     } else if (node_.options().is_broker) {

@@ -198,7 +198,8 @@ struct TrimTarget {
 struct TopicTrim {
     std::vector<PartitionFilter> filters;
     TrimTarget target;
-    bool execute = false;  ///< else the plan is shown alone
+    bool execute = false;       ///< else the plan is shown alone
+    bool accepts_loss = false;  ///< of the records that the topics' tables lack
 };
 
 struct GroupList {

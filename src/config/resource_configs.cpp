@@ -98,7 +98,8 @@ constexpr auto topic_config_rows = std::to_array<ConfigDef>({
     {"moldau.mirror.state", string, nullptr, one_of("mirroring, restoring, paused, promoted, frozen, adopting"), low,
      cluster_wide, works, "The topic's state in its mirror. Set by 'moldau mirror'.", internal},
     {"moldau.protected", boolean, "false", any, medium, cluster_wide, works,
-     "Whether the cluster refuses to delete or trim the topic, and to shorten its retention."},
+     "Whether the cluster refuses to delete or trim the topic, and to shorten its retention. True by default for "
+     "_schemas and the brokers' own topics."},
     {"moldau.remote.backup.records", boolean, "false", any, medium, cluster_wide, works,
      "Whether the backups in remote storage also hold the records that are not in remote segments, such as those of "
      "topics without tiered storage."},
@@ -109,6 +110,8 @@ constexpr auto topic_config_rows = std::to_array<ConfigDef>({
     {"moldau.schema.content.validation", boolean, "false", any, medium, cluster_wide, works,
      "Whether schema validation also checks that keys and values match their schemas, and not only their schema ids.",
      internal},
+    {"moldau.table.accept.loss", boolean, "false", any, low, cluster_wide, works,
+     "Whether clients may delete records that the topic's table lacks. Set briefly by --accept-loss.", internal},
     {"moldau.table.flush", long_integer, nullptr, at_least(0), low, cluster_wide, works,
      "Changing this value makes the topic's table commit at once. Set by 'moldau table flush'.", internal},
     {"moldau.table.interval.ms", long_integer, "300000", between(100, 86400000), medium, cluster_wide, works,

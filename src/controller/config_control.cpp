@@ -224,10 +224,11 @@ ApiError alter(const metadata::Image& image, const metadata::ConfigView& config,
         }
     }
     for (const auto& [key, value] : before) {
-        // The tools that send this request know nothing of mirrors, rules, protection and the balancer.
+        // The tools that send this request know nothing of mirrors, rules, guards, backups, tables and the balancer.
         const bool stays = metadata::is_mirror_key(key) || metadata::is_cluster_state(key) ||
                            key == metadata::protected_key || key == metadata::backup_owner_key ||
-                           key == metadata::backup_sequence_key || key.starts_with("moldau.balance.");
+                           key == metadata::backup_sequence_key || key == "moldau.remote.backup.records" ||
+                           key.starts_with("moldau.table.") || key.starts_with("moldau.balance.");
         if (!after.contains(key) && !stays) made.push_back({config_record(resource, key, std::nullopt), 0});
     }
     if (auto error = check_change(image, config, resource, after, after, made, false); error.is_error()) return error;
@@ -286,7 +287,7 @@ Steps alter_all(const metadata::Image& image, const metadata::ConfigView& config
             if (!error.is_error() && is_topic && !is_from_mirror)
                 note_compaction(image, resource.resource_name.str(), made);
             metadata::Image next = image_after(accepted, error.is_error() ? Records() : made);
-            // A mirrored topic follows its source, whose controller has judged the change.
+            // A mirror withholds such settings itself. A refusal here would also block its leader epochs.
             if (!error.is_error() && !(is_topic && is_from_mirror))
                 error = check_protection(
                     image, next, config,

@@ -4,7 +4,6 @@
 #include <fmt/format.h>
 
 #include <moldau/client/admin/acls.h>
-#include <moldau/client/admin/table_losses.h>
 #include <moldau/client/admin/table_requests.h>
 #include <moldau/client/admin/topics.h>
 #include <moldau/config/rule_keys.h>
@@ -101,16 +100,6 @@ class ChangeSender {
 
     Task<Outcome<>> change_settings() { return alter(select_settings(changes_.settings, false)); }
     Task<Outcome<>> change_rules() { return alter(select_settings(changes_.settings, true)); }
-
-    Task<Outcome<>> check_tables() {
-        for (const SettingsChange& change : changes_.settings) {
-            KeyValues added;
-            for (const auto& [key, setting] : change.set) added.emplace_back(key, setting.value.value_or(""));
-            const Outcome<> checked = co_await check_table_release(session_, change.entity, added, change.removed);
-            if (!checked) refuse(change.place, checked.error());
-        }
-        co_return Outcome<>();
-    }
 
     /// Runs first, because a later step may remove a setting that a table needs.
     Task<Outcome<>> finish_tables() {
@@ -251,8 +240,6 @@ class ChangeSender {
     }
 
     Task<Outcome<>> delete_topics() {
-        // Records may have arrived since finish_tables().
-        MOLDAU_CO_CHECK(co_await client::flush_before_deletion(session_, changes_.deleted_topics));
         const auto one_record = [](const std::string&) { return std::size_t{1}; };
         for (const auto batch : request_batches(changes_.deleted_topics, one_record)) {
             MOLDAU_CO_TRY(results, co_await client::delete_topics(session_, {batch.begin(), batch.end()}));
@@ -297,7 +284,7 @@ class ChangeSender {
 Task<Outcome<std::vector<Failure>>> validate_changes(Session& session, const BrokerChanges& changes) {
     ChangeSender sender(session, changes, true);
     std::vector steps{&ChangeSender::change_settings, &ChangeSender::create_topics, &ChangeSender::grow_topics,
-                      &ChangeSender::change_quotas,   &ChangeSender::change_rules,  &ChangeSender::check_tables};
+                      &ChangeSender::change_quotas, &ChangeSender::change_rules};
     co_return co_await sender.run(std::move(steps));
 }
 

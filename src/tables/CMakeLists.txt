@@ -1,4 +1,4 @@
 moldau_module(tables
-  USES moldau::background moldau::client moldau::lake moldau::node moldau::registry
-  COLD "^(holds|round|tables|take_over)"
+  USES moldau::api moldau::background moldau::client moldau::lake moldau::node moldau::registry
+  COLD "^(guard|holds|round|tables|take_over)"
   PRECOMPILED node)

@@ -6,6 +6,7 @@
 #include <moldau/runtime/backoff.h>
 #include <moldau/tables/tables.h>
 
+#include "guard.h"
 #include "holds.h"
 #include "round.h"
 
@@ -48,11 +49,14 @@ struct Written {
 
 class BrokerTables final : public background::Service {
  public:
-    BrokerTables(runtime::Shard& shard, node::Node& node, Options options)
-        : shard_(shard), node_(node), options_(std::move(options)) {}
+    BrokerTables(runtime::Shard& shard, node::Node& node, api::ApiServices& apis, Options options)
+        : shard_(shard), node_(node), options_(std::move(options)), guard_(shard, node) {
+        apis.set_tables(guard_);
+    }
 
     void start(runtime::Transport& local) override {
         local_ = &local;
+        guard_.start(local);
         scheduler_.spawn(run());
     }
 
@@ -61,6 +65,7 @@ class BrokerTables final : public background::Service {
     runtime::Task<void> stop() override {
         scheduler_.stop();
         if (options_.catalog != nullptr) options_.catalog->cancel();
+        co_await guard_.stop();
         if (thread_ != nullptr) co_await runtime::run_on(shard_, *thread_, [this] { return rounds().stop(); });
         if (holds_) co_await holds_->stop();
         co_await scheduler_.join();
@@ -232,6 +237,7 @@ class BrokerTables final : public background::Service {
     runtime::Shard& shard_;
     node::Node& node_;
     const Options options_;
+    Guard guard_;
     runtime::Transport* local_ = nullptr;
     decltype(metadata::Image::configs) configs_;               ///< as last followed
     decltype(metadata::Image::brokers) brokers_;               ///< likewise
@@ -246,8 +252,9 @@ class BrokerTables final : public background::Service {
 
 }  // namespace
 
-std::unique_ptr<background::Service> make_tables(runtime::Shard& shard, node::Node& node, Options options) {
-    return std::make_unique<BrokerTables>(shard, node, std::move(options));
+std::unique_ptr<background::Service> make_tables(runtime::Shard& shard, node::Node& node, api::ApiServices& apis,
+                                                 Options options) {
+    return std::make_unique<BrokerTables>(shard, node, apis, std::move(options));
 }
 
 }  // namespace moldau::tables

@@ -296,19 +296,19 @@ class HoldTest(NodeTest):
         self.assertEqual(len(self.site.read("t")), 10)
         self.site.run("topic", "delete", "t", "--accept-loss")
 
-    def test_trim_is_reported_as_a_gap(self):
+    def test_trim_needs_a_flag_and_is_reported_as_a_gap(self):
         tables.create(self.site, "t", "text")
         self.lose_the_directory("t")
         self.site.write("t", range(10))
-        for flags in ((), ("--execute",)):
-            done = self.site.attempt("topic", "trim", "t", "--before", 4, *flags)
-            self.assertEqual(done.returncode, 0, done.stderr)
-            self.assertIn("table of topic 't' lacks up to 4 of these records", done.stderr)
+        trim = ("topic", "trim", "t", "--before", 4, "--execute")
+        self.assertIn("--accept-loss", self.site.rejects(*trim))
+        self.site.run(*trim, "--accept-loss")
+        self.assertNotIn("accept.loss", self.site.run("export"))
         self.lake.with_name("away").rename(self.lake)
         self.assertEqual(tables.catch_up(self.site, "t")["last_gap"], "offsets 0 to 3 of partition 0")
         self.assertEqual(tables.row_count(self.lake, "t"), 6)
         self.assertEqual([each["kind"] for each in self.site.notices()], ["table-gap"])
-        self.assertEqual(self.site.attempt("topic", "trim", "t", "--before", 10).stderr, "")
+        self.site.run("topic", "trim", "t", "--before", 10, "--execute")
 
     def test_lost_table_is_not_replaced_until_its_group_is_deleted(self):
         tables.create(self.site, "t", "text")
@@ -346,7 +346,7 @@ class HoldTest(NodeTest):
         with wire.Connection(self.node.port) as connection:
             connection.produce("t", wire.record_batch([b"v"] * 20, 3000))
         self.assertIn("before offset 10", tables.wait_for(self.site, "t", state="paused", lag=25)["reason"])
-        self.site.run("topic", "trim", "t", "--before", 15, "--execute")
+        self.site.run("topic", "trim", "t", "--before", 15, "--execute", "--accept-loss")
         paused_at = tables.wait_for(self.site, "t")["reported_at"]
         processes.wait_until(lambda: tables.wait_for(self.site, "t")["reported_at"] > paused_at, "another round")
         self.assertEqual(tables.wait_for(self.site, "t")["state"], "paused")
@@ -449,10 +449,9 @@ class RightsTest(NodeTest):
         tables.catch_up(admin, "t")
         admin.write("t", range(3))
         admin.run("acl", "grant", "User:alice", "--operation", "Delete", "--topic", "*")
-        self.assertIn("lacks up to 3 records", alice.rejects("topic", "delete", "t"))
         tables.wait_for(alice, "t", state="running", mode="text", lag=3)
-        admin.run("table", "flush", "t")
         alice.run("topic", "delete", "t", "plain")
+        self.assertEqual(tables.row_count(self.lake, "t"), 3)
 
     def test_reader_of_all_groups_cannot_steer_a_table(self):
         admin, alice = self.log_in()

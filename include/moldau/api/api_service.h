@@ -24,6 +24,7 @@ struct RareNotices;
 class RecordChecker;
 struct Security;
 struct Shell;
+class TablePort;
 
 /// The services of all shards of a node. Made before the shards serve, destroyed after.
 class ApiServices {
@@ -36,9 +37,10 @@ class ApiServices {
     /// What the connections of a shard hand their requests to.
     net::Service& on_shard(unsigned index);
 
-    /// Both require: before the shards serve. The argument outlives their work.
+    /// These require: before the shards serve. The argument outlives their work.
     void set_record_checker(unsigned index, RecordChecker& checker);
     void set_balancer(BalancePort& balancer);
+    void set_tables(TablePort& tables);
 
     /// Decides whether a client of the HTTP listener may describe the cluster. On the first of the shards.
     runtime::Task<HttpVerdict> check_http(HttpCaller caller);

@@ -18,6 +18,7 @@ inline constexpr std::string_view table_mode_key = "moldau.table.mode";
 inline constexpr std::string_view table_name_key = "moldau.table.name";
 inline constexpr std::string_view table_interval_key = "moldau.table.interval.ms";
 inline constexpr std::string_view table_flush_key = "moldau.table.flush";
+inline constexpr std::string_view table_accept_loss_key = "moldau.table.accept.loss";
 inline constexpr std::string_view table_resume_key = "moldau.table.resume";
 inline constexpr std::string_view table_schema_wait_key = "moldau.table.schema.wait.ms";
 inline constexpr std::string_view table_latest_schema_key = "moldau.table.schema.latest";

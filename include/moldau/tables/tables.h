@@ -5,6 +5,7 @@
 #include <functional>
 #include <memory>
 
+#include <moldau/api/api_service.h>
 #include <moldau/background/service.h>
 #include <moldau/lake/catalog.h>
 #include <moldau/lake/surroundings.h>
@@ -26,7 +27,8 @@ struct Options {
     std::function<runtime::Shard&()> start_thread;
 };
 
-/// Its stop abandons the rounds in progress.
-std::unique_ptr<background::Service> make_tables(runtime::Shard& shard, node::Node& node, Options options);
+/// It guards the tables against the requests of `apis`. Its stop abandons the rounds in progress.
+std::unique_ptr<background::Service> make_tables(runtime::Shard& shard, node::Node& node, api::ApiServices& apis,
+                                                 Options options);
 
 }  // namespace moldau::tables

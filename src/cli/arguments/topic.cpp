@@ -114,9 +114,7 @@ void define_delete(CLI::App& topic, Plan& plan) {
     CLI::App& command = *topic.add_subcommand("delete", "Delete topics with all their records");
     add_topics(command, "NAME,--topic", asked->names, parse_topics, "Names of the topics")->required();
     command.add_flag("--if-exists", asked->if_exists, "Do not fail if a topic does not exist");
-    command.add_flag("--internal", asked->internal,
-                     "Allow the names and patterns to match internal topics. Deleting __consumer_offsets loses the "
-                     "committed offsets of all groups");
+    command.add_flag("--internal", asked->internal, "Allow the patterns to match internal topics");
     command.add_flag(
         "--accept-loss", asked->accepts_loss,
         "Delete a topic even if some of its records are not in its Iceberg table yet; those records are lost");
@@ -124,7 +122,8 @@ void define_delete(CLI::App& topic, Plan& plan) {
     add_connect_options(command, plan);
     command.footer(
         "Patterns are regular expressions. They never match _schemas, and match internal topics only with --internal.\n"
-        "No client can delete or trim a topic with the setting moldau.protected=true.\n"
+        "No client can delete or trim a topic with the setting moldau.protected=true. Internal topics and _schemas\n"
+        "have it by default.\n"
         "\nExamples, after 'moldau topic create orders logs-web logs-app':\n  moldau topic delete orders\n"
         "  moldau topic delete 'logs-.*' --dry-run\n  moldau topic delete 'logs-.*'");
     command.callback([asked, &plan] { plan.command = *asked; });

@@ -1,6 +1,5 @@
 #include <moldau/base/json.h>
 #include <moldau/client/admin/configs.h>
-#include <moldau/client/admin/table_losses.h>
 #include <moldau/config/config_def.h>
 
 #include "../commands.h"
@@ -38,8 +37,6 @@ runtime::Task<void> check_dead_letter_topic(const Context& context, const std::s
 CommandTask run_command(const Context& context, const ConfigAlter& asked) {
     const auto doubtful = co_await find_doubtful_keys(context.session, asked);
     if (!doubtful) co_return context.report(doubtful.error());
-    const Outcome<> checked = co_await check_table_release(context.session, asked.entity, asked.add, asked.remove);
-    if (!checked) co_return context.report(checked.error());
     const Outcome<> changed =
         co_await change_configs(context.session, asked.entity, asked.add, asked.remove, asked.dry_run);
     if (!changed) co_return context.report(changed.error());

@@ -2,7 +2,6 @@
 #include <moldau/client/admin/protection.h>
 #include <moldau/client/admin/table_requests.h>
 #include <moldau/client/admin/topics.h>
-#include <moldau/client/schemas_topic.h>
 
 #include "../commands.h"
 #include "topics/selection.h"
@@ -12,17 +11,6 @@ namespace moldau::cli {
 using protocol::ErrorCode;
 
 namespace {
-
-/// Nobody is to delete by accident what all groups have committed.
-runtime::Task<Outcome<>> check_that_none_is_internal(Session& session, std::vector<std::string> names) {
-    CLI_CO_CHECK(co_await session.refresh(names));
-    for (const std::string& name : names)
-        if (const TopicInfo* topic = session.topic(name); topic != nullptr && topic->internal)
-            co_return failed(
-                FailureKind::other,
-                fmt::format("topic '{}' is an internal topic of the cluster; --internal deletes it anyway", name));
-    co_return Outcome<>();
-}
 
 /// With --if-exists, a pattern that matches nothing is only noted.
 runtime::Task<Outcome<std::vector<std::string>>> find_doomed_topics(const Context& context, const TopicDelete& asked) {
@@ -77,19 +65,15 @@ CommandTask run_command(const Context& context, const TopicDelete& asked) {
         co_return ExitCode::ok;
     }
     if (!names) co_return context.report(names.error());
-    if (!asked.internal)
-        if (const Outcome<> may_go = co_await check_that_none_is_internal(context.session, *names); !may_go)
-            co_return context.report(may_go.error());
-    if (std::ranges::count(*names, schemas_topic) > 0)
-        context.note(
-            "moldau: warning: {} holds all schemas of the registry. Without it, ids begin again at 1, and old "
-            "records decode as something else",
-            schemas_topic);
     if (asked.dry_run) co_return co_await rehearse_deletion(context, asked, *names);
-    if (!asked.accepts_loss)
-        if (const Outcome<> flushed = co_await client::flush_before_deletion(context.session, *names); !flushed)
-            co_return context.report(flushed.error());
+    Outcome<std::vector<std::string>> unguarded;
+    if (asked.accepts_loss) unguarded = co_await client::accept_table_loss(context.session, *names);
+    if (!unguarded) co_return context.report(unguarded.error());
     const auto results = co_await delete_topics(context.session, *names);
+    if (results)
+        for (const TopicResult& topic : *results)
+            if (topic.is_done()) std::erase(*unguarded, topic.name);
+    co_await client::end_table_loss(context.session, std::move(*unguarded));
     if (!results) co_return context.report(results.error());
 
     ExitCode code = ExitCode::ok;

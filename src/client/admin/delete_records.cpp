@@ -41,8 +41,9 @@ Task<void> ask(Session& session, NodeId leader, PartitionOffsets& wanted, Failur
                 failures[partition] = failure_of(result.error_code, to_text(partition));
             if (result.error_code == ErrorCode::policy_violation)
                 failures[partition].message +=
-                    "; the topic must not have moldau.protected=true, its cleanup.policy must include delete, and it "
-                    "must not be a mirror's read-only copy";
+                    "; the topic must not have moldau.protected=true, its cleanup.policy must include delete, it must "
+                    "not be a mirror's read-only copy, and its table must have the records ('moldau table describe'; "
+                    "'moldau topic trim --accept-loss' gives them up)";
         }
     }
 }

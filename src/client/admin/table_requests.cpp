@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <set>
 
 #include <moldau/base/plural.h>
 #include <moldau/client/admin/configs.h>
@@ -65,33 +64,50 @@ Task<Outcome<>> await_flush(Session& session, TableStatus before, runtime::TimeP
     }
 }
 
+Outcome<> check_flushable(const TableStatus& status, bool asks_writer) {
+    const TableReport& report = status.report;
+    // The lag of a paused table is that of its last good report. The table may be gone by now.
+    if (status.lag() == 0 && (report.state != table_state::paused || report.uuid.empty())) return {};
+    if (status.lag() == 0 || report.state == table_state::unknown) return not_flushed(status, report.reason);
+    if (!status.lag()) return not_flushed(status, "a partition does not respond");
+    if (!asks_writer && !report.reason.empty()) return not_flushed(status, report.reason);
+    return {};
+}
+
 }  // namespace
 
-Task<Outcome<>> flush_tables(Session& session, std::vector<TableStatus> tables, runtime::Duration timeout) {
-    const runtime::TimePoint deadline = session.shard().now() + timeout;
-    // The lag of a paused table is that of its last good report. The table may be gone by now.
-    for (const TableStatus& status : tables)
-        if (status.report.state == table_state::paused && status.lag() == 0 && !status.report.uuid.empty())
-            co_return not_flushed(status, status.report.reason);
-    std::erase_if(tables, [](const TableStatus& each) { return each.lag() == 0; });
-    for (const TableStatus& status : tables) {
-        if (status.report.state == table_state::unknown) co_return not_flushed(status, status.report.reason);
-        if (!status.lag()) co_return not_flushed(status, "a partition does not respond");
-    }
-    Outcome<> outcome;
-    std::size_t asked = 0;
-    for (; asked < tables.size(); ++asked) {
-        const Outcome<> requested = co_await set_request(session, tables[asked].table.topic, metadata::table_flush_key,
+Task<std::map<std::string, Failure>> flush_each_table(Session& session, std::vector<TableStatus> tables,
+                                                      std::optional<runtime::Duration> timeout) {
+    const runtime::TimePoint deadline = session.shard().now() + timeout.value_or(runtime::Duration());
+    std::map<std::string, Failure> failures;
+    std::vector<TableStatus> asked;
+    for (TableStatus& status : tables) {
+        if (const Outcome<> checked = check_flushable(status, timeout.has_value()); !checked) {
+            failures[status.table.topic] = checked.error();
+            continue;
+        }
+        if (status.lag() == 0 || !timeout) continue;
+        const Outcome<> requested = co_await set_request(session, status.table.topic, metadata::table_flush_key,
                                                          fmt::to_string(session.shard().clock().wall_time().value()));
-        if (requested) continue;
-        outcome = not_flushed(tables[asked], "it cannot be flushed: " + requested.error().message);
-        break;
+        if (requested) {
+            asked.push_back(std::move(status));
+        } else {
+            failures[status.table.topic] =
+                not_flushed(status, "it cannot be flushed: " + requested.error().message).error();
+        }
     }
-    for (std::size_t i = 0; i < asked; ++i) {
-        if (outcome) outcome = co_await await_flush(session, tables[i], deadline);
-        co_await remove_request(session, tables[i].table.topic, metadata::table_flush_key);
+    for (const TableStatus& status : asked) {
+        const Outcome<> flushed = co_await await_flush(session, status, deadline);
+        if (!flushed) failures[status.table.topic] = flushed.error();
+        co_await remove_request(session, status.table.topic, metadata::table_flush_key);
     }
-    co_return outcome;
+    co_return failures;
+}
+
+Task<Outcome<>> flush_tables(Session& session, std::vector<TableStatus> tables, runtime::Duration timeout) {
+    const auto failures = co_await flush_each_table(session, std::move(tables), timeout);
+    if (failures.empty()) co_return Outcome<>();
+    co_return std::unexpected(failures.begin()->second);
 }
 
 Task<Outcome<>> resume_table(Session& session, TableStatus status, std::string offsets) {
@@ -106,16 +122,29 @@ Task<Outcome<>> resume_table(Session& session, TableStatus status, std::string o
     co_return resumed;
 }
 
-Task<Outcome<>> flush_before_deletion(Session& session, std::vector<std::string> topics, runtime::Duration timeout) {
-    if (topics.empty()) co_return Outcome<>();
-    CLI_CO_CHECK(co_await session.refresh(topics));
-    CLI_CO_TRY(tables, co_await fetch_tables_of(session, std::set<std::string>(topics.begin(), topics.end()), true));
-    Outcome<> flushed = co_await flush_tables(session, std::move(tables), timeout);
-    if (!flushed)
-        flushed.error().message +=
-            ". No topic was deleted; 'moldau topic delete --accept-loss' deletes the topics although their tables lack "
-            "these records";
-    co_return flushed;
+Task<Outcome<std::vector<std::string>>> accept_table_loss(Session& session, std::vector<std::string> topics) {
+    const auto request =
+        configs_request(ConfigEntity::Kind::topic, topics, {metadata::table_mode_key, metadata::table_accept_loss_key});
+    CLI_CO_TRY(answer, co_await session.call(request));
+    std::vector<std::string> changed;
+    for (const auto& result : answer->results) {
+        metadata::ConfigMap settings;
+        for (const auto& config : result.configs)
+            if (config.value) settings.set(config.name.str(), config.value->str());
+        const std::string* accepts = settings.find(metadata::table_accept_loss_key);
+        if (!metadata::table_of({}, {}, settings) || (accepts != nullptr && *accepts == "true")) continue;
+        const std::string topic = result.resource_name.str();
+        if (const Outcome<> set = co_await set_request(session, topic, metadata::table_accept_loss_key, "true"); !set) {
+            co_await end_table_loss(session, std::move(changed));
+            co_return std::unexpected(set.error());
+        }
+        changed.push_back(topic);
+    }
+    co_return changed;
+}
+
+Task<void> end_table_loss(Session& session, std::vector<std::string> topics) {
+    for (const std::string& topic : topics) co_await remove_request(session, topic, metadata::table_accept_loss_key);
 }
 
 }  // namespace moldau::client

@@ -212,6 +212,10 @@ Task<Outcome<std::vector<TableStatus>>> fetch_tables(Session& session, std::opti
 Task<Outcome<std::vector<TableStatus>>> fetch_tables_of(Session& session, std::set<std::string> topics,
                                                         bool finds_hidden) {
     CLI_CO_TRY(settings, co_await fetch_table_settings(session, std::move(topics), finds_hidden));
+    co_return co_await fetch_table_statuses(session, std::move(settings));
+}
+
+Task<std::vector<TableStatus>> fetch_table_statuses(Session& session, std::vector<metadata::Table> settings) {
     std::vector<TableStatus> tables;
     GroupClient groups(session, [](const std::string&) {});
     for (metadata::Table& table : settings) {

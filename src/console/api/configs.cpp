@@ -1,7 +1,6 @@
 // The settings of a topic, a broker or a group.
 
 #include <moldau/client/admin/configs.h>
-#include <moldau/client/admin/table_losses.h>
 #include <moldau/config/config_def.h>
 
 #include "api/routes.h"
@@ -57,7 +56,6 @@ Reply change_config(Call& call) {
     std::vector<std::string> removed;
     if (value) added.emplace_back(key, *value);
     if (!value) removed.push_back(key);
-    MOLDAU_CO_CHECK(co_await client::check_table_release(call.session, entity, added, removed));
     MOLDAU_CO_CHECK(co_await client::change_configs(call.session, entity, added, removed, false));
     co_return done_response();
 }

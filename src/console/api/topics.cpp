@@ -4,7 +4,7 @@
 #include <moldau/client/admin/remote_logs.h>
 #include <moldau/client/admin/replication.h>
 #include <moldau/client/admin/retention.h>
-#include <moldau/client/admin/table_requests.h>
+#include <moldau/client/admin/tables.h>
 #include <moldau/client/admin/topics.h>
 #include <moldau/client/offsets.h>
 
@@ -107,17 +107,6 @@ void write_topic_summary(Json& json, const client::ClusterInfo& cluster, const s
     if (remote_bytes) json.key("remote_bytes").json(fmt::to_string(*remote_bytes));
 }
 
-/// Returns the partitions of a topic whose loss does not break the cluster.
-runtime::Task<client::Outcome<client::TopicPartitionSet>> fetch_user_topic(Call& call, std::string name) {
-    MOLDAU_CO_CHECK(call.input.check());
-    MOLDAU_CO_TRY(partitions, co_await fetch_partitions(call.session, name));
-    if (is_internal(call.session.cluster(), name))
-        co_return client::failed(
-            client::FailureKind::other,
-            fmt::format("topic '{}' is internal; only the command line deletes its records", name));
-    co_return partitions;
-}
-
 }  // namespace
 
 Reply get_topics(Call& call) {
@@ -186,7 +175,9 @@ Reply grow_topic(Call& call) {
 }
 
 Reply empty_topic(Call& call) {
-    MOLDAU_CO_TRY(partitions, co_await fetch_user_topic(call, call.input.text("name")));
+    const std::string name = call.input.text("name");
+    MOLDAU_CO_CHECK(call.input.check());
+    MOLDAU_CO_TRY(partitions, co_await fetch_partitions(call.session, name));
     for (const client::TopicPartition& each : partitions)
         if (call.session.leader_of(each.topic, each.partition) == no_node)
             co_return client::failed(client::FailureKind::other, to_text(each) + " is offline, so nothing was deleted");
@@ -199,8 +190,7 @@ Reply empty_topic(Call& call) {
 
 Reply delete_topic(Call& call) {
     const std::string name = call.input.text("name");
-    MOLDAU_CO_CHECK(co_await fetch_user_topic(call, name));
-    MOLDAU_CO_CHECK(co_await client::flush_before_deletion(call.session, std::vector{name}, topic_request_timeout));
+    MOLDAU_CO_CHECK(call.input.check());
     MOLDAU_CO_TRY(results, co_await client::delete_topics(call.session, std::vector{name}, topic_request_timeout));
     for (const client::TopicResult& result : results)
         if (!result.is_done()) co_return std::unexpected(result.failure());

@@ -457,24 +457,5 @@ TEST_F(InternalTopic, IsListedAndDescribedUnlessItIsExcluded) {
     EXPECT_FALSE(is_shown_by(TopicDescribe{.names = {}, .exclude_internal = true}));
 }
 
-TEST_F(InternalTopic, IsDeletedOnlyWhenThatIsMeant) {
-    using protocol::DeleteTopicsRequest;
-    using protocol::DescribeConfigsRequest;
-    cluster.answer<DescribeConfigsRequest>(
-        [](const DescribeConfigsRequest&, const Asked&) { return protocol::DescribeConfigsResponse(); });
-    cluster.answer<DeleteTopicsRequest>([](const DeleteTopicsRequest& request, const Asked&) {
-        protocol::DeleteTopicsResponse response;
-        for (const auto& topic : request.topics) response.responses.emplace_back().name = topic.name->owned();
-        return response;
-    });
-    EXPECT_EQ(execute(TopicDelete{.names = {"orders", "__consumer_offsets"}}), ExitCode::failed);
-    EXPECT_EQ(terminal.error,
-              "moldau: topic '__consumer_offsets' is an internal topic of the cluster; --internal deletes it anyway\n");
-    EXPECT_TRUE(cluster.asked_of(DeleteTopicsRequest::api_key).empty());
-    EXPECT_EQ(execute(TopicDelete{.names = {"__consumer_offsets"}, .internal = true}), ExitCode::ok);
-    EXPECT_EQ(terminal.output, "Deleted topic __consumer_offsets.\n");
-    EXPECT_EQ(execute(TopicDelete{.names = {"orders"}}), ExitCode::ok);
-}
-
 }  // namespace
 }  // namespace moldau::cli

@@ -174,9 +174,6 @@ TEST_F(PartitionStatesTest, NothingIsPrintedIfNoPartitionMatches) {
 
 TEST_F(TopicCommandsTest, DeletesEachTopicOnce) {
     using protocol::DeleteTopicsRequest;
-    using protocol::DescribeConfigsRequest;
-    cluster.answer<DescribeConfigsRequest>(
-        [](const DescribeConfigsRequest&, const Asked&) { return protocol::DescribeConfigsResponse(); });
     cluster.answer<DeleteTopicsRequest>([](const DeleteTopicsRequest& request, const Asked&) {
         protocol::DeleteTopicsResponse response;
         for (const auto& topic : request.topics) response.responses.emplace_back().name = topic.name->owned();

@@ -71,6 +71,8 @@ runtime::Task<Outcome<std::vector<TableStatus>>> fetch_tables(Session& session, 
 /// report counts, even if the table is off now.
 runtime::Task<Outcome<std::vector<TableStatus>>> fetch_tables_of(Session& session, std::set<std::string> topics,
                                                                  bool finds_hidden);
+/// The same for tables whose settings are known, in their order.
+runtime::Task<std::vector<TableStatus>> fetch_table_statuses(Session& session, std::vector<metadata::Table> settings);
 
 std::vector<Problem> find_table_problems(const std::vector<TableStatus>& tables);
 /// Returns one for each table that lacks deleted records or values, or whose state is unknown.

@@ -18,6 +18,7 @@
 #include "handlers/refusals.h"
 #include "loggers.h"
 #include "mirror_rules.h"
+#include "table_guard.h"
 #include "table_rights.h"
 
 namespace moldau::api {
@@ -94,6 +95,41 @@ std::optional<std::string> without_effect(const Call& call, const Resource& reso
     return std::nullopt;
 }
 
+/// Returns the settings that a topic would have, as far as they decide which records it keeps.
+metadata::ConfigMap settings_after(const Call& call,
+                                   const protocol::IncrementalAlterConfigsRequest::AlterConfigsResource& resource) {
+    enum Kind : std::int8_t { set, remove, append };
+    metadata::ConfigMap after = call.image().configs_of({metadata::ResourceType::topic, resource.resource_name.str()});
+    for (const auto& config : resource.configs) {
+        const std::string key = config.name.str();
+        if (config.config_operation == set && config.value) after.set(key, config.value->str());
+        if (config.config_operation == remove) after.erase(key);
+        // The worst that another operation on this list can lead to.
+        if (config.config_operation >= append && key == "cleanup.policy") after.set(key, "compact,delete");
+    }
+    return after;
+}
+
+metadata::ConfigMap settings_after(const Call& /*call*/,
+                                   const protocol::AlterConfigsRequest::AlterConfigsResource& resource) {
+    metadata::ConfigMap after;
+    for (const auto& config : resource.configs)
+        if (config.value) after.set(config.name.str(), config.value->str());
+    return after;
+}
+
+/// Returns the records that the request would expose to retention and compaction by turning tables off.
+std::vector<Removal> find_released_by(const Call& call, const auto& request) {
+    const auto is_mode = [](const auto& config) { return config.name.view() == metadata::table_mode_key; };
+    std::vector<Removal> removals;
+    for (const auto& resource : request.resources)
+        if (resource.resource_type == static_cast<std::int8_t>(metadata::ResourceType::topic) &&
+            std::ranges::any_of(resource.configs, is_mode))
+            if (auto removal = find_released_records(call, resource.resource_name, settings_after(call, resource)))
+                removals.push_back(std::move(*removal));
+    return removals;
+}
+
 template <class Request>
 Answer<typename Request::Response> alter(Call& call, Request& request) {
     typename Request::Response refused;
@@ -135,6 +171,14 @@ Answer<typename Request::Response> alter(Call& call, Request& request) {
         }
         refuse(resource, refusal_of(static_cast<metadata::ResourceType>(resource.resource_type)), "");
         return true;
+    });
+    const TableRefusals of_tables = co_await save_in_tables(
+        call, find_released_by(call, request), node::ActiveController::default_patience, request.validate_only);
+    std::erase_if(request.resources, [&](const auto& resource) {
+        const bool is_kept = resource.resource_type == static_cast<std::int8_t>(metadata::ResourceType::topic) &&
+                             of_tables.contains(resource.resource_name.str());
+        if (is_kept) refuse(resource, ErrorCode::policy_violation, of_tables.at(resource.resource_name.str()));
+        return is_kept;
     });
     if (request.resources.empty()) co_return refused;  // nothing is left for the controller
     auto answer = co_await decide(call, request, node::ActiveController::default_patience);

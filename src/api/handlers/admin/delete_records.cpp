@@ -14,6 +14,8 @@
 #include "change_log.h"
 #include "handlers.h"
 #include "handlers/data/partition_reads.h"
+#include "handlers/refusals.h"
+#include "table_guard.h"
 
 namespace moldau::api {
 namespace {
@@ -54,15 +56,42 @@ runtime::Task<void> wait_for_followers(Call& call, std::vector<Deletion> deletio
     }
 }
 
+/// The new log starts, by topic and partition.
+using NewStarts = std::map<std::string_view, std::map<PartitionIndex, Offset>>;
+
+/// Returns the records that the request would delete before their tables are known to have them. For such topics it
+/// replaces "the high watermark" by its value, so that no later record is deleted unchecked.
+runtime::Task<std::vector<Removal>> find_held_records(Call& call, NewStarts& starts) {
+    std::vector<Removal> removals;
+    for (auto& [topic, partitions] : starts) {
+        std::optional<metadata::Table> table = find_guarded_table(call, topic);
+        if (!table || metadata::is_protected(call.image(), topic)) continue;
+        Removal removal{std::move(*table)};
+        for (auto& [index, before] : partitions) {
+            const auto [partition, error] = find_partition(call, topic, index, Operation::remove);
+            if (error != ErrorCode::none) continue;
+            const auto [held_from, end] = co_await on_partition(call, partition, [](const Partition& there) {
+                return std::pair(there.is_open() ? there.log().config().table_end : Offset(0), there.high_watermark());
+            });
+            if (before == no_offset) before = end;
+            if (before > held_from) removal.ends[index.value()] = before;
+        }
+        if (!removal.ends.empty()) removals.push_back(std::move(removal));
+    }
+    co_return removals;
+}
+
 }  // namespace
 
 Answer<protocol::DeleteRecordsResponse> delete_records(Call& call, protocol::DeleteRecordsRequest& request) {
     const auto deadline =
         runtime::after(call.shard().now(), std::chrono::milliseconds(std::max(request.timeout_ms, 0)));
     // As in Apache Kafka the last offset counts where a partition is named twice.
-    std::map<std::string_view, std::map<PartitionIndex, Offset>> wanted;
+    NewStarts wanted;
     for (const auto& topic : request.topics)
         for (const auto& partition : topic.partitions) wanted[topic.name][partition.partition_index] = partition.offset;
+    std::vector<Removal> held = co_await find_held_records(call, wanted);
+    const TableRefusals of_tables = co_await save_in_tables(call, std::move(held), patience_of(request.timeout_ms));
 
     protocol::DeleteRecordsResponse response;
     response.topics.reserve(wanted.size());
@@ -77,8 +106,9 @@ Answer<protocol::DeleteRecordsResponse> delete_records(Call& call, protocol::Del
             told.partition_index = index;
             told.low_watermark = no_offset;
             auto [partition, error] = find_partition(call, topic, index, Operation::remove);
+            if (partition && (metadata::is_protected(call.image(), topic) || of_tables.contains(std::string(topic))))
+                error = ErrorCode::policy_violation;
             if (partition && metadata::is_broker_state(topic)) error = ErrorCode::invalid_topic_exception;
-            if (partition && metadata::is_protected(call.image(), topic)) error = ErrorCode::policy_violation;
             told.error_code = error;
             if (error != ErrorCode::none) continue;
             const auto outcome = co_await on_partition(

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <iterator>
 #include <map>
+#include <set>
 #include <string>
 
+#include <moldau/metadata/enforced_settings.h>
 #include <moldau/metadata/topic_name.h>
 #include <moldau/protocol/messages/delete_topics.h>
 
@@ -13,6 +15,7 @@
 #include "handlers/controller_call.h"
 #include "handlers/refusals.h"
 #include "mutation_quota.h"
+#include "table_guard.h"
 
 namespace moldau::api {
 namespace {
@@ -57,8 +60,9 @@ std::int64_t deleted_partitions(const metadata::Image& before, const DeleteTopic
     return partitions;
 }
 
-/// Replaces the names of known topics by their ids, so that a request that arrives late or twice does not delete a newer
-/// topic of the same name. Returns the replaced names. Topics that are named twice stay, for the controller to reject.
+/// Replaces the names of known topics by their ids, so that a request that arrives late or twice does not delete a
+/// newer topic of the same name. Returns the replaced names. Topics that are named twice stay, for the controller to
+/// reject.
 std::map<TopicId, std::string> replace_names(const metadata::Image& image, DeleteTopicsRequest& request) {
     const auto id_of = [&image](const DeleteTopicsRequest::DeleteTopicState& topic) {
         const metadata::TopicPtr known = topic.name ? image.find_topic(topic.name->view()) : nullptr;
@@ -90,6 +94,29 @@ void restore_names(const std::map<TopicId, std::string>& names, DeleteTopicsResp
     }
 }
 
+/// Moves the topics whose tables lack records from the request to `results`.
+runtime::Task<void> keep_for_tables(Call& call, const metadata::Image& image, DeleteTopicsRequest& request,
+                                    std::vector<DeleteTopicsResponse::DeletableTopicResult>& results) {
+    const auto name_in = [&image](const DeleteTopicsRequest::DeleteTopicState& topic) {
+        const metadata::TopicPtr known = image.find_topic(topic.topic_id);
+        return topic.name ? topic.name->str() : known ? known->name : std::string();
+    };
+    std::set<std::string> names;
+    for (const auto& topic : request.topics) names.insert(name_in(topic));
+    std::vector<Removal> removals;
+    for (const std::string& name : names)
+        if (auto table = find_guarded_table(call, name); table && !metadata::is_protected(image, name))
+            removals.push_back({std::move(*table)});
+    const TableRefusals refusals = co_await save_in_tables(call, std::move(removals), patience_of(request.timeout_ms));
+    std::erase_if(request.topics, [&](const auto& topic) {
+        const auto refusal = refusals.find(name_in(topic));
+        if (refusal == refusals.end()) return false;
+        results.push_back(refused(protocol::Text(refusal->first), topic.topic_id, ErrorCode::policy_violation));
+        results.back().error_message = protocol::error_text(refusal->second);
+        return true;
+    });
+}
+
 }  // namespace
 
 Answer<DeleteTopicsResponse> delete_topics(Call& call, DeleteTopicsRequest& request) {
@@ -109,6 +136,7 @@ Answer<DeleteTopicsResponse> delete_topics(Call& call, DeleteTopicsRequest& requ
         not_allowed.push_back(std::move(*refusal));
         return true;
     });
+    co_await keep_for_tables(call, *image, request, not_allowed);
     constexpr std::int16_t first_strict_version = 5;
     DeleteTopicsRequest by_id = request;
     std::map<TopicId, std::string> names;
