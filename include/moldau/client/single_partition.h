@@ -18,6 +18,8 @@ runtime::Task<Outcome<std::vector<std::int32_t>>> find_partition_indexes(Session
 struct ProduceBatchOptions {
     /// How long the leader waits for its followers. By default half of the session's timeout.
     std::optional<runtime::Duration> timeout{};
+    /// If the log ends elsewhere, nothing is appended, and the result is no_offset. Only Moldau honours it (ADR 0016).
+    Offset expected_end = no_offset;
 };
 
 /// Appends an encoded batch with acks=all, and returns its first offset. It tries once, because a second try may

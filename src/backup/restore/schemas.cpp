@@ -2,11 +2,9 @@
 
 #include <algorithm>
 
-#include <fmt/ranges.h>
-
-#include <moldau/client/latest_records.h>
-#include <moldau/client/offsets.h>
+#include <moldau/client/retry.h>
 #include <moldau/client/schemas_topic.h>
+#include <moldau/registry/transfer.h>
 
 #include "restore/steps.h"
 
@@ -14,38 +12,31 @@ namespace moldau::backup {
 
 using client::Outcome;
 using client::Session;
+using registry::describe_collision;
 using registry::MergedId;
 using runtime::Task;
 
 namespace {
 
 /// A topic that was restored under another name has the records of any subject.
-bool may_use(const RestorePlan& plan, const std::string& topic, std::string_view subject) {
-    if (registry::sole_topic_of(subject).value_or(topic) == topic) return true;
+bool may_use(const RestorePlan& plan, const std::string& topic, const MergedId& used) {
+    if (registry::may_carry(topic, used)) return true;
     const auto is_own = [&topic](const std::string& each) { return registry::sole_topic_of(each) == topic; };
     return !plan.backup.topics.at(topic).origin.empty() && std::ranges::none_of(plan.schemas, [&](const MergedId& id) {
         return std::ranges::any_of(id.subjects, is_own);
     });
 }
 
-Task<Outcome<registry::Merge>> merge_with_present(Session& session, const RestoreOptions& options,
-                                                  const RestorePlan& plan) {
+Task<Outcome<registry::Merge>> merge_at(registry::Position position, Session& session, const RestoreOptions& options,
+                                        const RestorePlan& plan) {
     const std::string name(client::schemas_topic);
-    MOLDAU_CO_CHECK(co_await session.refresh(std::vector{name}));
-    std::vector<registry::TopicRecord> present;
-    const client::TopicInfo* topic = session.topic(name);
-    const bool exists = topic != nullptr && !topic->partitions.empty();
     const bool is_same_registry =
-        exists && plan.backup.topics.contains(name) && plan.backup.topics.at(name).id == topic->id;
-    if (exists) {
-        client::Outage outage(session.shard());
-        const std::vector<std::int32_t> first{0};
-        MOLDAU_CO_TRY(starts,
-                      co_await client::list_offsets(session, name, first, client::earliest_offset, false, outage));
-        MOLDAU_CO_TRY(ends, co_await client::list_offsets(session, name, first, client::latest_offset, false, outage));
+        position.exists() && plan.backup.topics.contains(name) && plan.backup.topics.at(name).id == position.topic;
+    std::vector<registry::TopicRecord> present;
+    if (position.exists()) {
         const std::unique_ptr<Session> reading = session.another();
-        MOLDAU_CO_TRY(records, co_await client::read_latest_records(*reading, name, 0, starts.at(0), ends.at(0)));
-        for (client::KeyedRecord& each : records) present.push_back({std::move(each.key), std::move(each.value)});
+        MOLDAU_CO_TRY(records, co_await registry::read_records(*reading, position));
+        present = std::move(records);
     }
     // The backup's own registry has gone on since, and its other subjects may have been deleted on purpose.
     const bool wants_all = !is_same_registry || options.topics.empty() || options.names_schemas();
@@ -58,13 +49,26 @@ Task<Outcome<registry::Merge>> merge_with_present(Session& session, const Restor
     co_return registry::merge_schemas(present, plan.backup.schemas, {wants, !is_same_registry});
 }
 
+Task<Outcome<registry::Merge>> merge_with_present(Session& session, const RestoreOptions& options,
+                                                  const RestorePlan& plan) {
+    MOLDAU_CO_TRY(position, co_await registry::find_position(session));
+    co_return co_await merge_at(position, session, options, plan);
+}
+
+Task<Outcome<std::optional<client::WaitReason>>> add_missing_schemas(Session& session, const RestoreOptions& options,
+                                                                     const RestorePlan& plan) {
+    MOLDAU_CO_TRY(position, co_await registry::find_position(session));
+    MOLDAU_CO_TRY(merge, co_await merge_at(position, session, options, plan));
+    MOLDAU_CO_CHECK(co_await registry::append_records(session, position, std::move(merge.records)));
+    co_return std::optional<client::WaitReason>();
+}
+
 /// Returns null unless the topic is about to open with records that may carry a taken id.
 const MergedId* find_collision(const RestorePlan& plan, const RestoredTopic& topic,
                                const std::vector<const MergedId*>& taken) {
     if (topic.step == RestoredTopic::Step::keep || !topic.has_records()) return nullptr;
     for (const MergedId* id : taken)
-        for (const std::string& subject : id->subjects)
-            if (may_use(plan, topic.source, subject)) return id;
+        if (may_use(plan, topic.source, *id)) return id;
     return nullptr;
 }
 
@@ -73,12 +77,6 @@ std::vector<const MergedId*> taken_among(const std::vector<MergedId>& ids) {
     for (const MergedId& id : ids)
         if (id.fate == MergedId::Fate::taken) taken.push_back(&id);
     return taken;
-}
-
-std::string describe_collision(const MergedId& id) {
-    return fmt::format(
-        "this cluster has given the id {} of subject '{}', or a version that it refers to, to another schema", id.id,
-        fmt::join(id.subjects, "', '"));
 }
 
 /// Under another name no client reads the records by accident.
@@ -121,18 +119,8 @@ Task<Outcome<>> plan_schemas(Session& session, const RestoreOptions& options, Re
 Task<Outcome<>> restore_schemas(const RestoreContext& context, const RestoreOptions& options, RestorePlan& plan) {
     if (plan.backup.schemas.empty()) co_return Outcome<>();
     Session& session = context.session;
-    MOLDAU_CO_TRY(merge, co_await merge_with_present(session, options, plan));
-    if (merge.records.empty()) co_return Outcome<>();
-    const std::string topic(client::schemas_topic);
-    if (session.topic(topic) == nullptr || session.topic(topic)->partitions.empty()) {
-        MOLDAU_CO_CHECK(co_await client::create_schemas_topic(session));
-        co_await client::wait_until_known(session, std::vector{topic});
-    }
-    std::vector<RawRecord> records;
-    for (const auto& [key, value] : merge.records)
-        records.push_back({bytes_of(key), value ? std::optional(bytes_of(*value)) : std::nullopt});
-    const client::TopicPartition first{topic, 0};
-    co_return co_await write_in_order(session, first, std::move(records));
+    co_return co_await client::retry_until(session, session.deadline(),
+                                           [&] { return add_missing_schemas(session, options, plan); });
 }
 
 Task<Outcome<>> check_schemas(const RestoreContext& context, const RestoreOptions& options, const RestorePlan& plan) {

@@ -1,5 +1,6 @@
 #include <moldau/client/offsets.h>
 #include <moldau/client/single_partition.h>
+#include <moldau/protocol/conditional_append.h>
 #include <moldau/protocol/produce_batch.h>
 
 namespace moldau::client {
@@ -52,13 +53,18 @@ runtime::Task<Outcome<Fetched>> fetch_from_replica(Session& session, const Fetch
 }
 
 runtime::Task<Outcome<Offset>> produce_to_leader(Session& session, const TopicPartition& partition, ByteView batch,
-                                                 NodeId leader, runtime::Duration timeout) {
-    const auto request = protocol::produce_request_for(partition.topic, TopicId(), PartitionIndex(partition.partition),
-                                                       batch, timeout / std::chrono::milliseconds(1));
-    CLI_CO_TRY(answer, co_await session.call(request, {.node = leader, .max_version = last_version_with_topic_names}));
+                                                 NodeId leader, runtime::Duration timeout, Offset expected_end) {
+    auto request = protocol::produce_request_for(partition.topic, session.topic(partition.topic)->id,
+                                                 PartitionIndex(partition.partition), batch,
+                                                 timeout / std::chrono::milliseconds(1));
+    request.topic_data[0].partition_data[0].expected_log_end = expected_end;
+    CallOptions options{.node = leader, .max_version = last_version_with_topic_names};
+    if (expected_end != no_offset) options = {.node = leader, .min_version = last_version_with_topic_names + 1};
+    CLI_CO_TRY(answer, co_await session.call(request, options));
     if (answer->responses.empty() || answer->responses.front().partition_responses.empty())
         co_return failed(FailureKind::other, "the broker's response names no partition");
     const auto& result = answer->responses.front().partition_responses.front();
+    if (expected_end != no_offset && result.error_code == protocol::unexpected_log_end) co_return no_offset;
     if (result.error_code != ErrorCode::none)
         co_return std::unexpected(failure_of(result.error_code, to_text(partition), result.error_message));
     co_return result.base_offset;
@@ -87,7 +93,8 @@ runtime::Task<Outcome<Offset>> produce_batch(Session& session, TopicPartition pa
     if (leader == no_node)
         co_return std::unexpected(Failure{FailureKind::unreachable, to_text(partition) + " has no leader", true});
     const runtime::Duration timeout = options.timeout.value_or(session.timeout() / 2);
-    Outcome<Offset> offset = co_await produce_to_leader(session, partition, batch, leader, timeout);
+    Outcome<Offset> offset =
+        co_await produce_to_leader(session, partition, batch, leader, timeout, options.expected_end);
     if (!offset && offset.error().retriable) {
         // The caller needs the failure of the write, not that of this lookup.
         [[maybe_unused]] const Outcome<> refreshed = co_await session.refresh(std::vector{partition.topic});
