@@ -131,6 +131,42 @@ class CompactionTest(Drill):
         self.b.run("mirror", "tails", "--to", "rescued", "--execute")
         self.assertEqual(self.b.read("rescued"), ["drilled"])
 
+    def save_tail(self, tail, newer):
+        """Leaves node b with a saved tail and a writable topic, which got the `newer` values in its place."""
+        self.b.run("mirror", "failover", "dr", "--execute")
+        self.put(self.node_b, tail)
+        self.put(self.node_a, newer)
+        self.b.run("mirror", "rejoin", "dr", "--execute")
+        self.b.run("mirror", "failover", "dr", "--execute")
+
+    def test_tail_skips_and_lists_keys_that_have_newer_records(self):
+        self.start()
+        self.a.run("topic", "create", "t", "--config", "cleanup.policy=compact")
+        self.put(self.node_a, {"changed": "1", "deleted": "1", "lost": "1"})
+        self.mirror()
+        self.b.wait_for("dr", "t", high_watermark=3)
+        self.save_tail({"changed": "old", "deleted": "old", "lost": "old"}, {"changed": "new", "deleted": None})
+        produce = ("cluster", "tails", "--to", "t")
+        self.assertEqual(self.b.json(*produce)["tails"][0].get("skipped_keys"), ["changed", "deleted"])
+
+        def values():
+            return dict(each.split("=") for each in self.b.read("t", "-f", "%k=%s\n"))
+
+        self.assertIn("skipped key 'deleted'", self.b.run(*produce, "--execute"))
+        self.assertEqual(values(), {"changed": "new", "deleted": "", "lost": "old"})
+        self.assertIn("only copy", self.b.rejects(*produce, "--discard", "--execute"))
+        self.assertEqual(len(self.b.read("t", "-f", "%o\n")), 6, "a second run repeats nothing")
+
+    def test_tail_revives_no_key_whose_tombstone_is_gone(self):
+        self.start_compacted()
+        self.save_tail({"deleted": "old"}, {"deleted": None})
+        self.compact_until(self.node_b, lambda: "deleted" not in self.keys(self.b))
+        produce = ("cluster", "tails", "--to", "t", "--execute")
+        self.assertIn("deleted since", self.b.rejects(*produce))
+        self.assertNotIn("deleted", self.keys(self.b))
+        self.b.run(*produce, "--accept-loss")
+        self.assertIn("deleted", self.keys(self.b))
+
     def test_transaction_whose_marker_is_compacted_away_does_not_stay_open(self):
         self.start_compacted()
         self.mirror_back()

@@ -62,13 +62,29 @@ void print_tails(const Context& context, const MirrorCommand& asked, const Clust
                    fmt::to_string(fmt::join(brokers, ",")), utc(saved_at)});
         json.begin_object().field("topic", name.topic).field("partition", name.partition);
         json.field("first", first.value()).field("end", end.value()).field("records", records);
-        json.field("uncommitted", uncommitted)
+        json.key("skipped_keys").begin_array();
+        if (counted != counts.end())
+            for (const std::string& key : counted->second.skipped_keys) json.value(visible(key));
+        json.end_array()
+            .field("uncommitted", uncommitted)
             .field("files", files.size())
             .field("saved_at", saved_at.value())
             .end_object();
     }
     if (context.json()) return context.print(json.end_array().end_object().take() + "\n");
     table.empty() ? context.note("There are no saved tails.") : context.print(table.text());
+    for (const auto& [name, count] : counts)
+        for (const std::string& key : count.skipped_keys)
+            context.print(fmt::format("{}: skipped key '{}'\n", to_text(name), visible(key)));
+}
+
+using TargetSettings = std::map<std::string, std::string>;
+
+runtime::Task<Outcome<TargetSettings>> fetch_target_settings(const Context& context, const std::string& topic) {
+    CLI_CO_TRY(entries, co_await fetch_configs(context.session, {ConfigEntity::Kind::topic, topic}, {}));
+    TargetSettings settings;
+    for (const ConfigEntry& entry : entries) settings[entry.name] = entry.value.value_or("");
+    co_return settings;
 }
 
 /// Where the source had deleted its records up to the divergence, the brokers have saved their whole logs.
@@ -91,6 +107,19 @@ MirrorTask check_repeats(const Context& context, const MirrorCommand& asked, con
     co_return Outcome<>();
 }
 
+/// Consumers of the original topic would decode records with the id of a lost schema as something else.
+Outcome<> check_schemas_are_whole(const MirrorCommand& asked, const ClusterTails& tails) {
+    const auto has_tail = [&tails](std::string_view topic) {
+        return std::ranges::any_of(tails.partitions, [topic](const auto& each) { return each.first.topic == topic; });
+    };
+    if (asked.accepts_loss || !has_tail(schemas_topic) || !has_tail(asked.target)) return {};
+    return failed(FailureKind::other,
+                  fmt::format("{} has a saved tail too, so some schemas were lost, and their ids may mean other "
+                              "schemas now. Send the records to another topic with --to and inspect them there, or add "
+                              "--accept-loss",
+                              schemas_topic));
+}
+
 /// The records of an old drill must not reach the topic together with those of a real failover.
 Outcome<> check_one_restore(const ClusterTails& tails) {
     constexpr std::int64_t longest_restore_ms = 600'000;
@@ -111,13 +140,9 @@ Outcome<> check_one_restore(const ClusterTails& tails) {
 }
 
 /// Returns why a tail may still be the only copy of some records after they are produced.
-runtime::Task<Outcome<std::vector<std::string>>> find_last_copies(const Context& context, const std::string& target,
-                                                                  const std::map<TopicPartition, TailCounts>& counts) {
+std::vector<std::string> find_last_copies(const Context& context, const std::string& target, TargetSettings settings,
+                                          const std::map<TopicPartition, TailCounts>& counts) {
     std::vector<std::string> reasons;
-    if (counts.empty()) co_return reasons;
-    CLI_CO_TRY(entries, co_await fetch_configs(context.session, {ConfigEntity::Kind::topic, target}, {}));
-    std::map<std::string, std::string> settings;
-    for (const ConfigEntry& entry : entries) settings[entry.name] = entry.value.value_or("");
     const std::int64_t retention_ms = parse_number<std::int64_t>(settings["retention.ms"]).value_or(-1);
     const bool expires = retention_ms >= 0 && settings["cleanup.policy"].contains("delete") &&
                          settings["message.timestamp.type"] != "LogAppendTime";
@@ -128,12 +153,15 @@ runtime::Task<Outcome<std::vector<std::string>>> find_last_copies(const Context&
                 fmt::format("not producing {} of {}, because the partition has or had records with the same offsets "
                             "and leader epochs. If the topic was recreated since, use 'moldau storage tails export'",
                             counted(count.common, "record"), to_text(name)));
+        if (count.skipped > 0)
+            reasons.push_back(fmt::format("not producing {} of {}, because '{}' has newer records for the skipped keys",
+                                          counted(count.skipped, "record"), to_text(name), target));
         if (expires && count.oldest && now - *count.oldest > retention_ms)
             reasons.push_back(
                 fmt::format("records of {} are older than the retention.ms of '{}', which may delete them at once",
                             to_text(name), target));
     }
-    co_return reasons;
+    return reasons;
 }
 
 MirrorTask discard_tails(const Context& context, const ClusterTails& tails) {
@@ -147,22 +175,27 @@ MirrorTask discard_tails(const Context& context, const ClusterTails& tails) {
 MirrorTask handle_saved_tails(const Context& context, const MirrorCommand& asked) {
     CLI_CO_CHECK(client::check_target_of_copies(asked.target));
     CLI_CO_TRY(tails, co_await fetch_saved_tails(context.session));
-    if (std::ranges::any_of(tails.partitions, [](const auto& each) { return each.first.topic == schemas_topic; }))
-        context.note(
-            "moldau: {} has a saved tail (records removed by truncation), so some schemas were lost, and their ids "
-            "may mean other schemas now. Saved records that use these ids would decode wrongly; look at them in "
-            "another topic first",
-            schemas_topic);
     if (asked.since) {
         const Timestamp since = resolve_and_print(context, *asked.since);
         for (auto& [name, files] : tails.partitions)
             std::erase_if(files, [since](const TailFile& file) { return file.saved_at < since; });
         std::erase_if(tails.partitions, [](const auto& each) { return each.second.empty(); });
     }
+    CLI_CO_CHECK(check_schemas_are_whole(asked, tails));
     CLI_CO_CHECK(keep_selected_tails(asked, tails));
     const bool changes = !asked.target.empty() || asked.discards;
+    client::ResumedProduction production(context.session, asked.target);
+    client::TailTarget target{.topic = asked.target,
+                              .accepts_revived_keys = asked.accepts_loss,
+                              .production = asked.executes ? &production : nullptr};
+    TargetSettings settings;
     if (!asked.target.empty()) {
-        CLI_CO_CHECK(co_await find_partition_indexes(context.session, asked.target, std::nullopt));
+        CLI_CO_TRY(indexes, co_await find_partition_indexes(context.session, asked.target, std::nullopt));
+        CLI_CO_TRY(fetched, co_await fetch_target_settings(context, asked.target));
+        settings = std::move(fetched);
+        target.partitions = std::max(static_cast<std::int32_t>(indexes.size()), 1);
+        if (settings["cleanup.policy"].contains("compact"))
+            target.tombstone_ms = parse_number<std::int64_t>(settings["delete.retention.ms"]).value_or(0);
         const auto is_target = [&asked](const auto& each) { return each.first.topic == asked.target; };
         if (!asked.since && std::ranges::any_of(tails.partitions, is_target)) CLI_CO_CHECK(check_one_restore(tails));
         CLI_CO_CHECK(co_await check_repeats(context, asked, tails));
@@ -172,11 +205,9 @@ MirrorTask handle_saved_tails(const Context& context, const MirrorCommand& asked
     for (const auto& [broker, reason] : tails.failures)
         done = failed(FailureKind::other, fmt::format("the tails of broker {} are unknown: {}", broker, reason));
     std::map<TopicPartition, TailCounts> counts;
-    client::ResumedProduction target(context.session, asked.target);
     for (const auto& [name, files] : tails.partitions)
         if (done && !asked.target.empty())
-            done =
-                co_await produce_tails(context.session, name, files, asked.executes ? &target : nullptr, counts[name]);
+            done = co_await produce_tails(context.session, name, files, target, counts[name]);
     print_tails(context, asked, tails, counts);
     for (const auto& [name, count] : counts)
         if (count.present > 0)
@@ -185,7 +216,7 @@ MirrorTask handle_saved_tails(const Context& context, const MirrorCommand& asked
     if (!done && asked.executes && !counts.empty())
         done.error().message += "\nThe column RECORDS shows how many were produced. The next run goes on after them.";
     CLI_CO_CHECK(done);
-    CLI_CO_TRY(last_copies, co_await find_last_copies(context, asked.target, counts));
+    const std::vector<std::string> last_copies = find_last_copies(context, asked.target, settings, counts);
     for (const std::string& reason : last_copies) context.note("moldau: {}", reason);
     if (asked.discards && asked.executes) {
         if (!last_copies.empty())

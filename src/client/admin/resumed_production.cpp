@@ -52,25 +52,29 @@ Task<Outcome<>> ResumedProduction::search(TopicPartition partition, Offset next,
         protocol::BatchIterator batches(records);
         for (protocol::BatchView batch; batches.next(batch);) {
             if (batch.producer_id() < first_unassigned_producer_id) continue;
-            std::int32_t& last = last_base_sequences_[batch.producer_id()];
-            last = std::max(last, batch.base_sequence());
+            const std::pair place(batch.producer_epoch(), batch.base_sequence());
+            auto& last = last_batches_.try_emplace(batch.producer_id(), place).first->second;
+            last = std::max(last, place);
         }
     }
     co_return Outcome<>();
 }
 
-Task<Outcome<bool>> ResumedProduction::append(protocol::BatchView batch) {
+Task<Outcome<ResumedProduction::Appended>> ResumedProduction::append(protocol::BatchView batch, Offset expected_end) {
     MOLDAU_ASSERT(batch.producer_id() >= first_unassigned_producer_id);
-    const auto last = last_base_sequences_.find(batch.producer_id());
-    if (last != last_base_sequences_.end() && batch.base_sequence() <= last->second) co_return false;
-    const Outcome<Offset> offset = co_await produce_batch(session_, partition_, batch.bytes());
+    const auto last = last_batches_.find(batch.producer_id());
+    if (last != last_batches_.end() && std::pair(batch.producer_epoch(), batch.base_sequence()) <= last->second)
+        co_return Appended::earlier;
+    const ProduceBatchOptions options{.expected_end = expected_end};
+    const Outcome<Offset> offset = co_await produce_batch(session_, partition_, batch.bytes(), options);
+    if (offset && *offset == no_offset) co_return Appended::not_at_end;
     // The broker may remember a producer whose records are deleted. It then appends nothing.
     if (offset ? *offset < end_at_begin_ : offset.error().message.contains("OUT_OF_ORDER_SEQUENCE_NUMBER"))
         co_return failed(FailureKind::other,
                          to_text(partition_) +
                              " has already received these records and has deleted them since; choose another topic");
     CLI_CO_CHECK(offset);
-    co_return true;
+    co_return Appended::now;
 }
 
 }  // namespace moldau::client

@@ -10,6 +10,8 @@
 #include <moldau/protocol/messages/offset_for_leader_epoch.h>
 #include <moldau/protocol/mirror_codes.h>
 
+#include "newer_keys.h"
+
 namespace moldau::client {
 
 using runtime::Task;
@@ -94,8 +96,12 @@ bool commits_transaction(const protocol::BatchView& marker) {
 /// The records of one partition's tails. It reads them twice, because a marker follows its records.
 class TailProduction {
  public:
-    TailProduction(Session& session, TopicPartition partition, ResumedProduction* target, TailCounts& counts)
-        : session_(session), partition_(std::move(partition)), counts_(counts), target_(target) {}
+    TailProduction(Session& session, TopicPartition partition, const TailTarget& target, TailCounts& counts)
+        : session_(session), partition_(std::move(partition)), counts_(counts), target_(target) {
+        if (target.tombstone_ms)
+            newer_.emplace(session, TopicPartition{target.topic, partition_.partition % target.partitions},
+                           target.topic == partition_.topic);
+    }
 
     Task<Outcome<>> run(std::vector<TailFile> files) {
         std::ranges::sort(files, {}, &TailFile::id);
@@ -114,11 +120,11 @@ class TailProduction {
         Timestamp oldest = batches_.begin()->second.oldest;
         for (const auto& [name, batch] : batches_) oldest = std::min(oldest, batch.oldest);
         counts_.oldest = oldest;
-        if (target_ != nullptr) {
-            // A target with LogAppendTime has replaced the timestamps by later ones than this.
-            oldest = std::min(oldest, std::ranges::min(files, {}, &TailFile::saved_at).saved_at);
-            CLI_CO_CHECK(co_await target_->begin_partition(partition_.partition, oldest));
-        }
+        // A target with LogAppendTime has replaced the timestamps by later ones than this.
+        oldest = std::min(oldest, std::ranges::min(files, {}, &TailFile::saved_at).saved_at);
+        if (newer_) CLI_CO_CHECK(co_await find_newer_keys(files, oldest));
+        if (target_.production != nullptr)
+            CLI_CO_CHECK(co_await target_.production->begin_partition(partition_.partition, oldest));
         for (const TailFile& file : files) CLI_CO_CHECK(co_await produce(file));
         co_return co_await flush();
     }
@@ -183,6 +189,8 @@ class TailProduction {
                                                  "with the same --to and with --since and --discard",
                                                  to_text(partition_), name.second));
                 if (batch.is_transactional()) open[batch.producer_id()].push_back(name);
+                epochs_[file.id].insert(name.first);
+                if (newer_) watch_keys(batch);
             }
         }
         co_return Outcome<>();
@@ -203,8 +211,10 @@ class TailProduction {
             // The leader of a mirrored topic rejects an epoch above its last one.
             if (!asked && co_await ask_end_of(no_leader_epoch)) asked = no_offset;
             CLI_CO_TRY(end, std::move(asked));
-            for (; next != batches_.end() && next->first < BatchName(epoch, end); next = batches_.erase(next))
+            for (; next != batches_.end() && next->first < BatchName(epoch, end); next = batches_.erase(next)) {
                 counts_.common += next->second.records;
+                common_ends_[epoch] = end;
+            }
             next = batches_.lower_bound({epoch + 1, Offset(0)});
         }
         co_return Outcome<>();
@@ -220,8 +230,10 @@ class TailProduction {
             const auto last = batches_.lower_bound({epoch, end.value_or(no_offset)});
             if (end && next->first.second < *end) {
                 const auto newest = std::prev(last);
-                if (co_await is_in_log(newest->first, newest->second))
+                if (co_await is_in_log(newest->first, newest->second)) {
                     for (; next != last; next = batches_.erase(next)) counts_.common += next->second.records;
+                    common_ends_[epoch] = *end;
+                }
             }
             next = batches_.lower_bound({epoch + 1, Offset(0)});
         }
@@ -248,6 +260,46 @@ class TailProduction {
                 if (each.error_code == protocol::ErrorCode::none)
                     co_return each.leader_epoch == epoch ? each.end_offset : no_offset;
         co_return failed(FailureKind::other, to_text(partition_) + " is not available now; finish its restore first");
+    }
+
+    /// A damaged batch fails when it is produced.
+    void watch_keys(const protocol::BatchView& batch) {
+        const auto watch = [this](Offset, Timestamp, const protocol::RecordView& record) {
+            if (record.key) newer_->watch(*record.key);
+            return true;
+        };
+        static_cast<void>(records_.read(batch.bytes(), Offset(0), {}, watch));
+    }
+
+    /// Returns the offset from which the log has records that the tail's writers have not seen.
+    Offset divergence_of(const TailFile& file) {
+        Offset divergence = file.first;
+        for (const auto& [epoch, end] : common_ends_)
+            if (epochs_[file.id].contains(epoch)) divergence = std::max(divergence, end);
+        return divergence;
+    }
+
+    /// Fails if a key may have been deleted since `oldest`, and its tombstone removed.
+    Task<Outcome<>> find_newer_keys(const std::vector<TailFile>& files, Timestamp oldest) {
+        Offset first(INT64_MAX);
+        for (const TailFile& file : files) {
+            first = std::min(first, divergence_of(file));
+            for (const Bytes& bytes : beginnings_[file.id]) {
+                const protocol::BatchView batch{ByteView(bytes)};
+                first = std::min(first, batch.base_offset());
+                watch_keys(batch);
+            }
+        }
+        for (const auto& [epoch, producer] : producers_) newer_->ignore(producer.producer_id);
+        CLI_CO_CHECK(co_await newer_->begin(first));
+        const bool is_old = session_.shard().clock().wall_time() - oldest > *target_.tombstone_ms;
+        if (target_.accepts_revived_keys || !(newer_->lacks_start() || (is_old && newer_->has_gaps())))
+            co_return Outcome<>();
+        co_return failed(FailureKind::other,
+                         fmt::format("{} has removed records that followed its tail, so the tail may bring back keys "
+                                     "that were deleted since. Send it to another topic with --to and inspect it "
+                                     "there, or add --accept-loss",
+                                     to_text(partition_)));
     }
 
     /// A transaction that a tail commits may have begun before it. The log has that part, and has aborted it.
@@ -307,8 +359,10 @@ class TailProduction {
         if (batch.is_control() || batches_.erase(batch_name_of(batch)) == 0) co_return Outcome<>();
         if (batch.partition_leader_epoch() != pending_epoch_) CLI_CO_CHECK(co_await flush());
         pending_epoch_ = batch.partition_leader_epoch();
-        const auto take = [this](Offset, Timestamp timestamp, const protocol::RecordView& record) {
+        const Offset divergence = divergence_of(file);
+        const auto take = [this, divergence](Offset offset, Timestamp timestamp, const protocol::RecordView& record) {
             add(timestamp, record);
+            pending_.back().divergences.push_back(std::min(offset, divergence));
             return true;
         };
         if (const Result<> read = records_.read(batch.bytes(), Offset(0), {}, take); !read)
@@ -317,43 +371,108 @@ class TailProduction {
         co_return Outcome<>();
     }
 
-    void add(Timestamp timestamp, const protocol::RecordView& record) {
+    struct PendingBatch {
+        protocol::BatchBuilder builder;
+        std::vector<Offset> divergences{};  ///< for each record
+    };
+
+    static std::vector<protocol::HeaderView> headers_of(const protocol::RecordView& record) {
         std::vector<protocol::HeaderView> headers;
         protocol::HeaderIterator iterator = record.headers();
         for (protocol::HeaderView header; iterator.next(header);) headers.push_back(header);
+        return headers;
+    }
+
+    void add(Timestamp timestamp, const protocol::RecordView& record) {
+        const std::vector<protocol::HeaderView> headers = headers_of(record);
         const protocol::RecordToWrite written{timestamp, record.key, record.value, headers};
         protocol::BatchOptions& producer = producers_.at(pending_epoch_);
-        if (pending_.empty() || pending_.back().size_bytes() + protocol::BatchBuilder::record_size_bound(written) >
-                                    max_produced_batch_bytes)
-            pending_.emplace_back(producer);
-        pending_.back().append(written);
+        if (pending_.empty() ||
+            pending_.back().builder.size_bytes() + protocol::BatchBuilder::record_size_bound(written) >
+                max_produced_batch_bytes)
+            pending_.push_back({protocol::BatchBuilder(producer)});
+        pending_.back().builder.append(written);
         ++producer.base_sequence;
     }
 
     Task<Outcome<>> flush() {
-        for (protocol::BatchBuilder& builder : std::exchange(pending_, {})) {
-            const std::int32_t count = builder.count();
-            const Bytes batch = builder.finish();
-            if (target_ != nullptr) {
-                CLI_CO_TRY(is_new, co_await target_->append(protocol::BatchView(ByteView(batch))));
-                if (!is_new) counts_.present += count;
+        for (PendingBatch& pending : std::exchange(pending_, {})) {
+            const Bytes batch = pending.builder.finish();
+            if (newer_) {
+                CLI_CO_CHECK(co_await append_without_newer_keys(batch, pending.divergences));
+            } else {
+                CLI_CO_CHECK(co_await append(batch, no_offset));
             }
-            counts_.records += count;
         }
         co_return Outcome<>();
+    }
+
+    /// Returns false if the log does not end at `expected_end`.
+    Task<Outcome<bool>> append(ByteView bytes, Offset expected_end) {
+        const protocol::BatchView batch(bytes);
+        if (target_.production != nullptr) {
+            CLI_CO_TRY(appended, co_await target_.production->append(batch, expected_end));
+            if (appended == ResumedProduction::Appended::not_at_end) co_return false;
+            if (appended == ResumedProduction::Appended::earlier) counts_.present += batch.count();
+        }
+        counts_.records += batch.count();
+        co_return true;
+    }
+
+    /// Appends on the condition that no record has come since the keys were compared. A later run may skip other
+    /// records, so sequences cannot number them. Each batch has the next producer epoch instead.
+    Task<Outcome<>> append_without_newer_keys(ByteView batch, const std::vector<Offset>& divergences) {
+        const std::int32_t number = batch_counts_[pending_epoch_]++;
+        if (number >= INT16_MAX) co_return failed(FailureKind::other, "the tail is too long for a compacted topic");
+        const protocol::BatchOptions producer{.producer_id = producers_.at(pending_epoch_).producer_id,
+                                              .producer_epoch = ProducerEpoch(static_cast<std::int16_t>(number)),
+                                              .base_sequence = 0};
+        for (const runtime::TimePoint deadline = session_.deadline(); session_.shard().now() < deadline;) {
+            CLI_CO_CHECK(co_await newer_->catch_up());
+            protocol::BatchBuilder kept(producer);
+            std::vector<std::string> skipped;
+            auto divergence = divergences.begin();
+            const auto sort = [&](Offset, Timestamp timestamp, const protocol::RecordView& record) {
+                const Offset since = *divergence++;
+                if (record.key && newer_->has_newer(*record.key, since, timestamp)) {
+                    skipped.emplace_back(text_of(*record.key));
+                } else {
+                    kept.append({timestamp, record.key, record.value, headers_of(record)});
+                }
+                return true;
+            };
+            if (const Result<> read = records_.read(batch, Offset(0), {}, sort); !read)
+                co_return std::unexpected(failure_of(read.error()));
+            if (!kept.empty()) {
+                const Bytes bytes = kept.finish();
+                CLI_CO_TRY(is_done, co_await append(bytes, newer_->end()));
+                if (!is_done) continue;
+            }
+            counts_.skipped += std::ssize(skipped);
+            counts_.skipped_keys.insert(skipped.begin(), skipped.end());
+            co_return Outcome<>();
+        }
+        co_return failed(FailureKind::timed_out,
+                         fmt::format("topic '{}' gets records faster than their keys can be compared with the tail's; "
+                                     "pause its producers",
+                                     target_.topic));
     }
 
     Session& session_;
     const TopicPartition partition_;
     TailCounts& counts_;
-    ResumedProduction* target_;
-    std::map<BatchName, BatchFacts> batches_;        ///< that are not produced yet
-    std::map<std::string, BatchName> last_batches_;  ///< by the id of the tail
+    const TailTarget& target_;
+    std::optional<NewerKeys> newer_;                       ///< for a compacted target
+    std::map<LeaderEpoch, std::int32_t> batch_counts_;     ///< of the batches for such a target
+    std::map<std::string, std::set<LeaderEpoch>> epochs_;  ///< by the id of the tail
+    std::map<LeaderEpoch, Offset> common_ends_;            ///< of the epochs with batches that the log has too
+    std::map<BatchName, BatchFacts> batches_;              ///< that are not produced yet
+    std::map<std::string, BatchName> last_batches_;        ///< by the id of the tail
     /// By the id of the tail: the producers whose first marker in it is a commit, and their batches before it.
     std::map<std::string, std::set<ProducerId>> first_commits_;
     std::map<std::string, std::vector<Bytes>> beginnings_;
     RecordsReader records_;
-    std::vector<protocol::BatchBuilder> pending_;
+    std::vector<PendingBatch> pending_;
     LeaderEpoch pending_epoch_ = no_leader_epoch;
     std::map<LeaderEpoch, protocol::BatchOptions> producers_;  ///< each with its next sequence
 };
@@ -383,7 +502,7 @@ Task<Outcome<ClusterTails>> fetch_saved_tails(Session& session) {
 }
 
 Task<Outcome<>> produce_tails(Session& session, TopicPartition partition, std::vector<TailFile> files,
-                              ResumedProduction* target, TailCounts& counts) {
+                              const TailTarget& target, TailCounts& counts) {
     TailProduction production(session, std::move(partition), target, counts);
     co_return co_await production.run(std::move(files));
 }

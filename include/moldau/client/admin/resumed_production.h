@@ -22,8 +22,9 @@ class ResumedProduction {
     /// DescribeProducers would be cheaper, but a broker soon forgets a producer whose records have old timestamps.
     runtime::Task<Outcome<>> begin_partition(std::int32_t index, Timestamp oldest);
 
-    /// Returns false if the topic had the batch already. Requires: its id is from producer_id_of_digest().
-    runtime::Task<Outcome<bool>> append(protocol::BatchView batch);
+    enum class Appended : std::uint8_t { now, earlier, not_at_end };
+    /// With `expected_end`, the log must end there. Requires: the batch's id is from producer_id_of_digest().
+    runtime::Task<Outcome<Appended>> append(protocol::BatchView batch, Offset expected_end = no_offset);
 
  private:
     runtime::Task<Outcome<>> search(TopicPartition partition, Offset next, Offset end);
@@ -31,9 +32,9 @@ class ResumedProduction {
     Session& session_;
     const std::string topic_;
     TopicPartition partition_;
-    Offset end_at_begin_{0};                            ///< of `partition_`
-    std::map<TopicPartition, Offset> searched_starts_;  ///< so that no batch is read twice
-    std::map<ProducerId, std::int32_t> last_base_sequences_;
+    Offset end_at_begin_{0};                                                     ///< of `partition_`
+    std::map<TopicPartition, Offset> searched_starts_;                           ///< so that no batch is read twice
+    std::map<ProducerId, std::pair<ProducerEpoch, std::int32_t>> last_batches_;  ///< their epochs and base sequences
 };
 
 }  // namespace moldau::client

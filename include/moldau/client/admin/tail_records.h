@@ -3,6 +3,7 @@
 // records. On the session's shard.
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -34,12 +35,21 @@ struct TailCounts {
     std::int64_t present = 0;           ///< those among `records` that an earlier run has produced
     std::int64_t common = 0;            ///< omitted, because the partition has had these offsets in the same epochs
     std::optional<Timestamp> oldest{};  ///< of `records`
+    std::int64_t skipped = 0;           ///< omitted, because their keys have newer records in a compacted target
+    std::set<std::string> skipped_keys{};
 };
 
-/// Reads the tails of one partition, and takes each committed record once. It produces them through `target`
-/// unless that is null. `counts` is also right after a failure.
+struct TailTarget {
+    std::string topic;
+    std::int32_t partitions = 1;
+    std::optional<std::int64_t> tombstone_ms{};  ///< its delete.retention.ms, if it is compacted
+    bool accepts_revived_keys = false;           ///< also produces if their tombstones may be gone
+    ResumedProduction* production = nullptr;     ///< null: the records are only counted
+};
+
+/// Reads the tails of one partition, and takes each committed record once. `counts` is also right after a failure.
 runtime::Task<Outcome<>> produce_tails(Session& session, TopicPartition partition, std::vector<TailFile> files,
-                                       ResumedProduction* target, TailCounts& counts);
+                                       const TailTarget& target, TailCounts& counts);
 
 runtime::Task<Outcome<>> discard_tail(Session& session, std::string topic, TailFile file);
 
