@@ -1,4 +1,4 @@
 moldau_module(mirror
-  USES moldau::background moldau::client moldau::node moldau_re2
+  USES moldau::background moldau::client moldau::node moldau::registry moldau_re2
   COLD .
   PRECOMPILED node)

@@ -1,5 +1,7 @@
 #include <moldau/background/duty.h>
 #include <moldau/base/log.h>
+#include <moldau/metadata/enforced_settings.h>
+#include <moldau/metadata/topic_name.h>
 #include <moldau/mirror/mirrors.h>
 
 #include "fetch/copier.h"
@@ -40,16 +42,26 @@ class ShardMirrors {
         : sessions(world, shard, node, options, known), tasks(shard), node_(node) {}
 
     void update(const Definitions& mirrors, const TrafficByMirror& traffic,
-                const std::map<std::string, metadata::MirrorTopic>& topics, const node::View& view) {
+                const std::map<std::string, metadata::MirrorTopic>& topics, const node::View& view,
+                runtime::Transport& local) {
+        // For the mirrors whose ids may mean other schemas here: the topics that need no schemas.
+        std::map<std::string, Patterns> without_schemas;
+        for (const auto& [name, settings] : mirrors)
+            if (view.image->find_topic(metadata::registry_topic) && !copies_registry_topic(*view.image, name))
+                without_schemas[name] = Patterns::compile(settings.schemas_exclude, "").value_or(Patterns());
         std::map<std::string, std::map<client::TopicPartition, Copier::Wanted>> wanted;
         for (const auto& [name, mirror] : topics) {
             if (!fetches(mirror.state) || !mirrors.contains(mirror.mirror)) continue;
             const metadata::TopicPtr topic = view.image->find_topic(std::string_view(name));
+            const auto exempt = without_schemas.find(mirror.mirror);
+            const CopyGuards guards{metadata::is_protected(*view.image, name),
+                                    exempt != without_schemas.end() && !exempt->second.match(name)};
             for (const auto& [index, partition] : topic->partitions) {
                 if (partition.leader != node_.options().id) continue;
                 const auto* open = view.partitions.find(std::pair(topic->id, index));
                 if (open != nullptr && &(*open)->shard() == &sessions.shard())
-                    wanted[mirror.mirror].try_emplace({name, index.value()}, *open, partition.leader_epoch, mirror);
+                    wanted[mirror.mirror].try_emplace({name, index.value()}, *open, partition.leader_epoch, mirror,
+                                                      guards);
             }
         }
         std::erase_if(copiers_, [&wanted](const auto& each) {
@@ -59,7 +71,7 @@ class ShardMirrors {
         });
         for (auto& [name, partitions] : wanted) {
             std::shared_ptr<Copier>& copier = copiers_[name];
-            if (!copier) copier = std::make_shared<Copier>(name, node_, sessions, tasks, traffic.at(name));
+            if (!copier) copier = std::make_shared<Copier>(name, node_, sessions, local, tasks, traffic.at(name));
             copier->update(mirrors.at(name), std::move(partitions));
         }
     }
@@ -165,6 +177,7 @@ class BrokerMirrors final : public background::Service, public node::MirrorPort 
 
     Task<void> update(runtime::Gate::Hold hold) {
         while (hold && is_outdated()) {
+            runtime::Transport& local = *local_;
             applied_ = {node_.view(first_).image, node_.view(first_).partitions, {}, {}};
             const Definitions mirrors = metadata::mirrors_of(*applied_.image);
             const auto topics = metadata::mirror_topics_of(*applied_.image);
@@ -173,7 +186,7 @@ class BrokerMirrors final : public background::Service, public node::MirrorPort 
             update_synchronizers(mirrors);
             for (const auto& each : shards_)
                 co_await runtime::call_on(first_, each->sessions.shard(),
-                                          [&] { each->update(mirrors, traffic_, topics, applied_); });
+                                          [&] { each->update(mirrors, traffic_, topics, applied_, local); });
         }
         if (traffic_.empty()) applied_ = {};
         is_updating_ = false;
@@ -227,6 +240,7 @@ class BrokerMirrors final : public background::Service, public node::MirrorPort 
             case MirrorAction::report:
                 co_return co_await report();
             case MirrorAction::synchronize:
+                if (!request.topics.empty()) co_return co_await copy_schemas(request);
                 co_return co_await synchronize(request.mirror.str(), false);
             case MirrorAction::define:
                 co_return co_await synchronize(request.mirror.str(), true);
@@ -283,6 +297,23 @@ class BrokerMirrors final : public background::Service, public node::MirrorPort 
         } else {
             response.error_code = ErrorCode::not_coordinator;
         }
+        co_return response;
+    }
+
+    Task<Response> copy_schemas(const protocol::DescribeMirrorsRequest& request) {
+        const std::shared_ptr<Synchronizer> synchronizer = find_synchronizer(request.mirror.str());
+        const runtime::Gate::Hold hold = shards_.front()->tasks.enter();
+        Response response;
+        if (!synchronizer || !hold) {
+            response.error_code = ErrorCode::not_coordinator;
+            co_return response;
+        }
+        std::set<std::string> topics;
+        for (const protocol::Text& name : request.topics) topics.insert(name.str());
+        const std::vector<client::RoundProblem> problems = co_await synchronizer->copy_schemas(std::move(topics));
+        Response::MirrorReport& report = response.mirrors.emplace_back();
+        for (const auto& [kind, subject, message] : problems)
+            report.problems.push_back({kind, subject, protocol::error_text(message)});
         co_return response;
     }
 

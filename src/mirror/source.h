@@ -36,6 +36,7 @@ class Sessions {
     void close();
 
     runtime::Shard& shard() const { return shard_; }
+    runtime::Disk& disk() const { return world_.disk; }
 
  private:
     class Gatekeeper;

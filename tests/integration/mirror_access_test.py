@@ -24,7 +24,7 @@ SECURED = {
 }
 
 
-class AccessTest(unittest.TestCase):
+class SecuredNodes(unittest.TestCase):
     def setUp(self):
         self.directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
 
@@ -37,6 +37,8 @@ class AccessTest(unittest.TestCase):
         node = self.enterContext(integration.secured_broker("SASL_PLAINTEXT", **SECURED, **settings))
         return Site(node.address, "--command-config", self.login("admin", "admin"))
 
+
+class AccessTest(SecuredNodes):
     def test_broker_contacts_no_host_that_its_files_do_not_allow(self):
         listener = self.enterContext(socket.create_server(("127.0.0.1", 0)))
         listener.setblocking(False)

@@ -2,8 +2,10 @@
 """No change of settings costs a protected topic its records, whichever API or command makes it."""
 
 import json
+import pathlib
 import random
 import struct
+import tempfile
 import unittest
 
 import integration
@@ -170,6 +172,48 @@ class MirroredProtectionTest(TwoNodes):
         processes.wait_until(lambda: not self.b.read("expiring"), "retention")
         self.assertEqual(self.b.read("t"), values)
 
+    def test_protected_copy_follows_neither_trim_nor_shorter_retention_of_its_source(self):
+        self.start(None, EAGER)
+        values = fill(self.a, "t", "retention.ms=-1")
+        self.mirror()
+        self.b.wait_for("dr", "t", high_watermark=len(values))
+        self.b.run("topic", "alter", "t", "--add", PROTECTED)
+        self.a.run("topic", "trim", "t", "--all", "--execute")
+        self.a.write("t", ["later"])
+        self.b.wait_for("dr", "t", high_watermark=len(values) + 1)
+        self.assertEqual(self.b.read("t"), [*values, "later"])
+        self.b.run("mirror", "verify", "dr", "--records")
+
+        self.a.run("topic", "alter", "t", "--add", "retention.ms=3600000")
+        self.assertIn("it is protected here", self.b.attempt("mirror", "verify", "dr").stdout)
+        self.b.run("mirror", "pause", "dr", "--execute")
+        self.a.write("t", ["missed"])
+        self.a.run("topic", "trim", "t", "--all", "--execute")
+        self.b.run("mirror", "resume", "dr", "--execute")
+        self.b.wait_for("dr", "t", phase="stopped")
+        self.assertEqual(self.b.read("t"), [*values, "later"])
+        self.b.run("topic", "alter", "t", "--add", "moldau.protected=false")
+        self.b.wait_for("dr", "t", phase="copying", log_start=len(values) + 2)
+
+    def test_copy_follows_a_trim_once_its_table_has_the_records(self):
+        lake = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.start(None, {"moldau.tables.directory": lake})
+        self.a.run("topic", "create", "t")
+        self.mirror()
+        self.b.run("topic", "alter", "t", "--add", f"moldau.table.mode=text,{tables.OFTEN}")
+        tables.catch_up(self.b, "t")
+        obstacle = lake / "moldau/t/data"
+        obstacle.touch()
+        self.a.write("t", range(10))
+        self.b.wait_for("dr", "t", high_watermark=10)
+        self.a.run("topic", "trim", "t", "--all", "--execute")
+        self.a.write("t", ["later"])
+        self.b.wait_for("dr", "t", high_watermark=11)
+        obstacle.unlink()
+        self.b.wait_for("dr", "t", log_start=10)
+        tables.catch_up(self.b, "t")
+        self.assertEqual(tables.row_count(lake, "t"), 11)
+
     def test_protected_topic_does_not_become_the_copy_of_an_unprotected_one(self):
         self.start_with_copy()
         self.a.run("topic", "alter", "t", "--add", PROTECTED)
@@ -195,6 +239,12 @@ class PrunedTableTest(tables_test.NodeTest):
         self.site.write("t", range(5))
         self.site.run("apply", "-f", "-", "--prune", "--execute", stdin="topics: [{name: t}]")
         self.assertEqual(tables.row_count(self.lake, "t"), 10)
+
+    def test_legacy_request_leaves_the_table_that_it_does_not_name(self):
+        tables.create(self.site, "t", "text")
+        with wire.Connection(self.node.port) as connection:
+            connection.call(ALTER_CONFIGS, 0, wire.array([bytes([TOPIC]) + wire.text("t") + wire.array([])]) + b"\0")
+        self.assertEqual(len(self.site.json("table", "list")), 1)
 
 
 if __name__ == "__main__":

@@ -79,6 +79,7 @@ struct MirrorSettings {
     std::vector<std::string> groups_exclude{};
     std::vector<std::string> topic_properties_exclude{};
     std::vector<std::string> acls_principals{};
+    std::vector<std::string> schemas_exclude{};  ///< topics whose schemas are neither copied nor compared
     std::int64_t throttle_bytes = INT64_MAX;
     std::int32_t connections = 1;
 

@@ -72,6 +72,8 @@ void add_mirror_settings(CLI::App& command, const AskedMirror& asked) {
     add("--exclude-groups", "groups.exclude", mirror_patterns, "Groups to leave out");
     add("--exclude-settings", "topic.properties.exclude", mirror_patterns,
         "Topic settings that are not copied from the source");
+    add("--without-schemas", "schemas.exclude", mirror_patterns,
+        "Topics whose records have no ids of the source's schema registry, so that they need none of its schemas");
     add("--acls", "acls.principals", mirror_patterns,
         "Principals whose ACLs are copied, such as 'User:app-.*' (default: none)");
     add("--throttle", "throttle.bytes", mirror_rate,
@@ -188,6 +190,9 @@ void define_mirror_verb(CLI::App& group, Plan& plan, const MirrorVerbRow& row) {
             ->type_name("TIME");
         command.add_flag("--accept-repeats", asked->accepts_repeats,
                          "Produce a tail into its original topic even if consumers may get some records twice");
+        command.add_flag("--accept-loss", asked->accepts_loss,
+                         "Produce a tail into its original topic even if it may bring back deleted keys, or may have "
+                         "the ids of lost schemas");
     } else if ((is_for_topics && !shows) || row.verb == MirrorVerb::rejoin) {
         add_duration(command, "--wait", asked->wait, parse_timeout,
                      "How long to wait for the change to complete (default 10m)");

@@ -71,7 +71,7 @@ void warn_of_excluded_retention(const Context& context, const MirrorChanges& cha
     if (!copied.contains("retention.ms") || !copied.contains("retention.bytes") || !copied.contains("cleanup.policy"))
         context.note(
             "moldau: the source's deletions still apply: records that its retention or a trim removes are deleted here "
-            "too. This cluster's own retention can delete records earlier, but cannot keep them longer");
+            "too. To keep them longer, give the topics here the setting moldau.protected=true");
 }
 
 /// Names the records and topics that only the source has, because nothing reports them after the deletion.

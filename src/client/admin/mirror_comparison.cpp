@@ -93,7 +93,7 @@ std::vector<MirrorDifference> select_problems(const MirrorOperation& operation, 
     std::erase_if(problems, [&](const RoundProblem& problem) {
         if (problem.kind == incomplete && of_groups.contains({problem.subject, problem.message})) return true;
         if (problem.subject.empty() || problem.kind == offsets || selected.contains(problem.subject)) return false;
-        return !operation.is_for_all || !is_of_kind(problem, {conflict, topic});
+        return !operation.is_for_all || !is_of_kind(problem, {conflict, topic, schemas});
     });
     return problems;
 }
@@ -190,7 +190,7 @@ bool passes_by_itself(const MirrorDifference& difference) {
     using namespace round_problems;
     // A doubt remains only while the topic is behind, and its records are read afterwards.
     return is_of_kind(difference, {log_differences::lag, offsets, incomplete, uncompared, group, resetting, in_use,
-                                   unverified, unwatched});
+                                   unverified, unwatched, schemas_pending});
 }
 
 Task<Outcome<MirrorComparison>> compare_with_source(const MirrorOperation& operation, RecordScope scope) {
@@ -207,10 +207,10 @@ Task<Outcome<MirrorComparison>> compare_with_source(const MirrorOperation& opera
                                 std::move(last_round.active_groups),
                                 last_round.compares_logs};
     for (MirrorDifference& problem : select_problems(operation, std::move(last_round.problems))) {
-        const bool is_note =
-            is_of_kind(problem, {round_problems::replicas, round_problems::acls_stopped, round_problems::expired}) ||
-            (problem.kind == round_problems::incomplete &&
-             has_grown(mirrored_topic(overview, problem.subject), source, problem.subject));
+        const bool is_note = problem.is_warning() ||
+                             is_of_kind(problem, {round_problems::acls_stopped, round_problems::expired}) ||
+                             (problem.kind == round_problems::incomplete &&
+                              has_grown(mirrored_topic(overview, problem.subject), source, problem.subject));
         (is_note ? comparison.notes : comparison.differences).push_back(std::move(problem));
     }
     if (comparison.is_complete)

@@ -198,7 +198,7 @@ std::optional<std::int64_t> MirroredTopic::lag_ms() const {
 bool RoundProblem::needs_operator() const {
     return kind != round_problems::incomplete && kind != round_problems::resetting && kind != round_problems::group &&
            kind != round_problems::expired && kind != round_problems::unwatched && kind != round_problems::uncompared &&
-           !is_warning();
+           kind != round_problems::schemas_pending && !is_warning();
 }
 
 std::string RoundProblem::to_text() const {
@@ -270,6 +270,14 @@ Task<Outcome<MirrorInfo>> synchronize_mirror(Session& session, std::string mirro
     CLI_CO_TRY(answer, co_await ask_any_about_mirrors(session, mirrors_request(action, mirror)));
     if (answer->mirrors.empty())
         co_return failed(FailureKind::other, "the broker has not reported the result of synchronising the mirror");
+    co_return mirror_info_of(answer->mirrors.front());
+}
+
+Task<Outcome<MirrorInfo>> synchronize_schemas(Session& session, std::string mirror, std::vector<std::string> topics) {
+    auto request = mirrors_request(MirrorAction::synchronize, mirror);
+    request.topics.assign(topics.begin(), topics.end());
+    CLI_CO_TRY(answer, co_await ask_any_about_mirrors(session, std::move(request)));
+    if (answer->mirrors.empty()) co_return failed(FailureKind::other, "the broker has not reported on the schemas");
     co_return mirror_info_of(answer->mirrors.front());
 }
 

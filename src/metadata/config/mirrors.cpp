@@ -98,12 +98,13 @@ std::map<std::string, MirrorTopic> mirror_topics_of(const Image& image) {
 }
 
 Result<> MirrorSettings::set(std::string_view key, std::string_view value) {
-    const std::array<std::pair<std::string_view, std::vector<std::string>*>, 6> lists{
+    const std::array<std::pair<std::string_view, std::vector<std::string>*>, 7> lists{
         {{mirror_defining_key, &topics_include},
          {"topics.exclude", &topics_exclude},
          {"groups.include", &groups_include},
          {"groups.exclude", &groups_exclude},
          {"topic.properties.exclude", &topic_properties_exclude},
+         {"schemas.exclude", &schemas_exclude},
          {"acls.principals", &acls_principals}}};
     std::vector<std::string_view> keys{"bootstrap.servers", "source.cluster.id", "throttle.bytes", "connections"};
     value = trimmed(value);

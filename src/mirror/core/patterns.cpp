@@ -52,6 +52,7 @@ Result<Selection> Selection::compile(const metadata::MirrorSettings& settings) {
           std::tuple(&selection.other_topics, &settings.topics_exclude, "topics.exclude"),
           std::tuple(&selection.groups, &settings.groups_include, "groups.include"),
           std::tuple(&selection.other_groups, &settings.groups_exclude, "groups.exclude"),
+          std::tuple(&selection.topics_without_schemas, &settings.schemas_exclude, "schemas.exclude"),
           std::tuple(&selection.principals, &settings.acls_principals, "acls.principals")}) {
         MOLDAU_TRY(patterns, Patterns::compile(*expressions, setting));
         *target = std::move(patterns);

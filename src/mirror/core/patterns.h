@@ -46,6 +46,7 @@ struct Selection {
     Patterns groups;
     Patterns other_groups;
     Patterns principals;
+    Patterns topics_without_schemas;
     std::set<std::string_view> settings;
 };
 

@@ -21,11 +21,12 @@ constexpr runtime::Duration log_interval = 5min;
 
 }  // namespace
 
-Copier::Copier(std::string name, node::Node& node, Sessions& sessions, runtime::Gate& tasks,
+Copier::Copier(std::string name, node::Node& node, Sessions& sessions, runtime::Transport& local, runtime::Gate& tasks,
                std::shared_ptr<MirrorTraffic> traffic)
     : name_(std::move(name)),
       node_(node),
       sessions_(sessions),
+      local_(local),
       tasks_(tasks),
       traffic_(std::move(traffic)),
       changed_(sessions.shard()) {}
@@ -48,6 +49,7 @@ void Copier::update(const metadata::MirrorSettings& settings, std::map<client::T
             const Lag lag = copy ? copy->lag : Lag(shard().now());
             copy = std::make_shared<Copy>(name, std::move(each.partition), each.epoch, std::move(each.topic), lag);
         }
+        copy->guards = each.guards;
         copies_.emplace_hint(copies_.end(), name, std::move(copy));
     }
     for (const auto& [name, obsolete] : before) obsolete->partition = nullptr;
@@ -73,7 +75,7 @@ Copy* Copier::find(const client::TopicPartition& name) const {
     return found == copies_.end() ? nullptr : found->second.get();
 }
 
-Task<Outcome<SessionPtr>> Copier::connect(runtime::Endpoint broker) {
+Task<Outcome<SessionPtr>> Copier::connect(std::optional<runtime::Endpoint> broker) {
     return sessions_.open_source(name_, settings_, std::move(broker));
 }
 
@@ -145,6 +147,7 @@ void Copier::lend(const CopyPtr& copy) {
     copy->source_epoch = source_epoch;
     copy->is_lent = true;
     copy->is_compared = false;
+    copy->cleared_end = no_offset;
     const auto lane = std::hash<std::string>()(copy->name.topic) + static_cast<std::size_t>(copy->name.partition);
     const LinkKey key{leader->second.endpoint, lane % static_cast<std::size_t>(settings_.connections)};
     std::erase_if(links_, [](const auto& each) { return each.second.expired(); });

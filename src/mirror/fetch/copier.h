@@ -21,10 +21,11 @@ class Copier : public std::enable_shared_from_this<Copier> {
         std::shared_ptr<replication::Partition> partition;
         LeaderEpoch epoch;
         metadata::MirrorTopic topic;
+        CopyGuards guards;
     };
 
     /// `tasks` keeps what the copier spawns.
-    Copier(std::string name, node::Node& node, Sessions& sessions, runtime::Gate& tasks,
+    Copier(std::string name, node::Node& node, Sessions& sessions, runtime::Transport& local, runtime::Gate& tasks,
            std::shared_ptr<MirrorTraffic> traffic);
 
     /// Makes these the partitions to copy.
@@ -36,10 +37,13 @@ class Copier : public std::enable_shared_from_this<Copier> {
 
     // For links.
 
+    const std::string& name() const { return name_; }
     runtime::Shard& shard() const { return sessions_.shard(); }
     MirrorTraffic& traffic() const { return *traffic_; }
     const metadata::MirrorSettings& settings() const { return settings_; }
-    runtime::Task<Outcome<SessionPtr>> connect(runtime::Endpoint broker);
+    /// Without `broker`, any broker of the source.
+    runtime::Task<Outcome<SessionPtr>> connect(std::optional<runtime::Endpoint> broker);
+    SessionPtr connect_locally() { return sessions_.local(local_); }
     /// Takes a copy back, and lends it again after a pause.
     void give_back(const CopyPtr& copy, MirrorPhase phase, std::string problem);
     /// Takes a copy back, and lends it again once its log ends at `end`.
@@ -59,6 +63,7 @@ class Copier : public std::enable_shared_from_this<Copier> {
     const std::string name_;
     node::Node& node_;
     Sessions& sessions_;
+    runtime::Transport& local_;
     runtime::Gate& tasks_;
     const std::shared_ptr<MirrorTraffic> traffic_;
     metadata::MirrorSettings settings_;

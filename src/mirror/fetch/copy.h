@@ -2,6 +2,7 @@
 // A partition that this broker copies from a source, in one leader epoch. Owned by a Copier, which lends it to the Link
 // to the source's leader. On the partition's shard.
 
+#include <algorithm>
 #include <atomic>
 #include <memory>
 #include <optional>
@@ -28,12 +29,18 @@ struct MirrorTraffic {
     std::atomic<std::uint64_t> skipped_offsets = 0;
 };
 
+struct CopyGuards {
+    bool is_protected = false;   ///< it does not follow the source's deletions
+    bool needs_schemas = false;  ///< its ids could mean other schemas here, so its records pass a SchemaGate
+};
+
 struct Copy {
     client::TopicPartition name;
     std::shared_ptr<replication::Partition> partition;  ///< null once the copy is obsolete
     LeaderEpoch epoch;
     metadata::MirrorTopic topic;
     Lag lag;
+    CopyGuards guards{};
 
     MirrorPhase phase = MirrorPhase::waiting;
     std::string problem{};
@@ -52,8 +59,14 @@ struct Copy {
     bool checks_last_batch = false;  ///< the next fetch begins with the last batch that the log has
     bool awaits_commit = false;
     CommitWindow window{};
+    Offset cleared_end = no_offset;  ///< this cluster has the schemas of the source's records before it
 
     bool is_current() const { return partition && partition->copying.copies_in(epoch); }
+    /// Returns the offset from which records stay although the source has deleted them. Requires: is_current().
+    Offset kept_from() const {
+        const storage::Log& log = partition->log();
+        return guards.is_protected ? log.log_start() : std::max(log.log_start(), log.config().held_from());
+    }
 };
 using CopyPtr = std::shared_ptr<Copy>;
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <moldau/client/consumer.h>
+
 namespace moldau::mirror {
 
 using namespace std::chrono_literals;
@@ -56,6 +58,7 @@ void Link::add(const CopyPtr& copy) {
 void Link::close() {
     is_closed_ = true;
     if (session_) session_->close();
+    schemas_.close();
     changed_.notify_all();
 }
 
@@ -175,25 +178,50 @@ Task<Outcome<>> Link::fetch(std::vector<CopyPtr> copies) {
         names.try_emplace(copy->source_id, copy->name.topic);
         asked.try_emplace({copy->name.topic, copy->name.partition}, copy);
     }
+    Arrivals arrivals;
     bool has_room = true;
     for (const auto& topic : answer->responses) {
+        // Below Fetch version 13 a response names topics, from then on their ids.
         const std::string_view name = topic.topic.empty() ? names[topic.topic_id] : topic.topic.view();
         for (const Fetched& fetched : topic.partitions) {
             const auto entry = asked.extract({name, fetched.partition_index.value()});
             const bool had_room = std::exchange(has_room, has_room && fetched.records.view().empty());
-            if (!entry || !entry.mapped()->is_current()) continue;
-            const CopyPtr& copy = entry.mapped();
-            ByteView records = fetched.records.view();
-            Bytes filled;
-            if (auto gaps = epoch_gaps_of(*copy, records); !gaps.empty()) {
-                MOLDAU_CO_TRY(batches, co_await with_epoch_starts(copy, records, std::move(gaps)));
-                filled = std::move(batches);
-                records = filled;
-            }
-            if (copy->is_current() && !is_closed_) take(copy, fetched, records, asked_at, had_room);
+            if (entry) arrivals.push_back({entry.mapped(), &fetched, had_room});
         }
     }
+    co_await await_schemas(arrivals);
+    for (const auto& [copy, fetched, had_room] : arrivals) {
+        if (!copy->is_current()) continue;
+        ByteView records = fetched->records.view();
+        Bytes filled;
+        if (auto gaps = epoch_gaps_of(*copy, records); !gaps.empty()) {
+            MOLDAU_CO_TRY(batches, co_await with_epoch_starts(copy, records, std::move(gaps)));
+            filled = std::move(batches);
+            records = filled;
+        }
+        if (copy->is_current() && !is_closed_) take(copy, *fetched, records, asked_at, had_room);
+    }
     co_return Outcome<>();
+}
+
+Task<void> Link::await_schemas(Arrivals& arrivals) {
+    std::set<std::string> topics;
+    for (const auto& [copy, fetched, has_room] : arrivals)
+        if (copy->guards.needs_schemas &&
+            client::end_of_batches(fetched->records.view(), no_offset) > copy->cleared_end)
+            topics.insert(copy->name.topic);
+    if (topics.empty()) co_return;
+    const SchemaGate::Obstacles obstacles = co_await schemas_.check(topics);
+    std::erase_if(arrivals, [&](const Arrival& each) {
+        const auto obstacle = obstacles.find(each.copy->name.topic);
+        if (obstacle != obstacles.end()) {
+            give_back(each.copy, obstacle->second.phase, obstacle->second.problem);
+        } else if (topics.contains(each.copy->name.topic)) {
+            // So a backlog needs only one check.
+            each.copy->cleared_end = each.fetched->high_watermark;
+        }
+        return obstacle != obstacles.end();
+    });
 }
 
 void Link::take(const CopyPtr& copy, const Fetched& fetched, ByteView records, runtime::TimePoint asked_at,
@@ -217,7 +245,8 @@ void Link::take(const CopyPtr& copy, const Fetched& fetched, ByteView records, r
         copy->checks_last_batch = false;
     }
     copy->window.on_append(records.size(), partition.high_watermark() >= partition.log().log_end(), shard_.now());
-    if (const Result<> appended = partition.copying.append_mirrored(records, fetched.log_start_offset); !appended)
+    const Offset start = std::min(fetched.log_start_offset, copy->kept_from());
+    if (const Result<> appended = partition.copying.append_mirrored(records, start); !appended)
         return give_back(copy, appended.error().code == Errc::corrupt ? MirrorPhase::stopped : MirrorPhase::waiting,
                          appended.error().message);
     copy->phase = MirrorPhase::copying;

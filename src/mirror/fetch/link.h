@@ -12,6 +12,7 @@
 #include "core/comparison.h"
 #include "core/epoch_gaps.h"
 #include "fetch/copier.h"
+#include "fetch/schema_gate.h"
 #include "source_offsets.h"
 
 namespace moldau::mirror {
@@ -27,7 +28,12 @@ class Link : public std::enable_shared_from_this<Link> {
 
  private:
     using Fetched = protocol::FetchResponse::PartitionData;
-    /// Below Fetch version 13 a response names topics, from then on their ids.
+    struct Arrival {
+        CopyPtr copy;
+        const Fetched* fetched;
+        bool has_room;  ///< no records precede these in the response
+    };
+    using Arrivals = std::vector<Arrival>;
 
     runtime::Task<Outcome<>> work();
     void give_back(const CopyPtr& copy, MirrorPhase phase, std::string problem);
@@ -56,6 +62,8 @@ class Link : public std::enable_shared_from_this<Link> {
     bool may_fetch(const CopyPtr& copy);
     protocol::FetchRequest make_request(const std::vector<CopyPtr>& copies) const;
     runtime::Task<Outcome<>> fetch(std::vector<CopyPtr> copies);
+    /// Gives back the copies whose fetched records may need a schema that this cluster lacks.
+    runtime::Task<void> await_schemas(Arrivals& arrivals);
     /// `has_room`: no records precede these in the response.
     void take(const CopyPtr& copy, const Fetched& fetched, ByteView records, runtime::TimePoint asked_at,
               bool has_room);
@@ -64,6 +72,7 @@ class Link : public std::enable_shared_from_this<Link> {
     runtime::Shard& shard_;
     const runtime::Endpoint broker_;
     SessionPtr session_;
+    SchemaGate schemas_{*copier_};
     std::map<client::TopicPartition, CopyPtr> copies_;
     /// The first one for which the last response had no room. The next request begins with it.
     std::optional<client::TopicPartition> starved_;

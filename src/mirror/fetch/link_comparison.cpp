@@ -110,6 +110,14 @@ void Link::continue_from(const CopyPtr& copy, LogRange source, Offset common_end
         copy->checks_last_batch = std::max(own.start, source.start) < own.end;
         return;
     }
+    if (next.kind == Continuation::Kind::restart && copy->kept_from() < own.end) {
+        const bool is_protected = copy->guards.is_protected;
+        return give_back(copy, is_protected ? MirrorPhase::stopped : MirrorPhase::waiting,
+                         fmt::format("the source has deleted records that it lacks, so it can go on only without its "
+                                     "own; {}",
+                                     is_protected ? "it is protected, so set moldau.protected=false here for that"
+                                                  : "it waits until its table has them"));
+    }
     if (next.kind == Continuation::Kind::restart) {
         if (own.end > Offset(0))
             copier_->traffic().skipped_offsets += static_cast<std::uint64_t>(next.offset - own.end);

@@ -4,6 +4,7 @@
 
 #include <moldau/client/admin/acls.h>
 #include <moldau/client/offsets.h>
+#include <moldau/metadata/topic_name.h>
 #include <moldau/protocol/messages/metadata.h>
 
 #include "source_offsets.h"
@@ -49,6 +50,8 @@ std::string note_about(const metadata::Image& image, const std::string& mirror, 
     if (is_copy(mirror_topic_in(settings).state)) return "skipped: it is a copy at the source";
     if (own.mirror == mirror && own.state != metadata::MirrorState::none) return std::string(name_of(own.state));
     if (is_attachable) return "this cluster has it too; see 'moldau mirror attach'";
+    if (name == metadata::registry_topic && image.find_topic(std::string_view(name)))
+        return "its schemas are added to this cluster's";
     if (image.find_topic(std::string_view(name))) return "skipped: this cluster has a topic of that name";
     const auto tiering = settings.find("remote.storage.enable");
     if (tiering != settings.end() && tiering->second.value == "true") return "tiered: its whole history is copied";

@@ -72,6 +72,8 @@ struct Round {
     bool has_own_topic() const {
         return has_topic_in([](metadata::MirrorState state) { return !is_copy(state); });
     }
+    /// A source that returns after a failover must not bring back topics that were deleted here.
+    bool has_taken_over() const { return !kind.is_defining && has_own_topic() && !has_topic_in(metadata::is_copy); }
     bool has_running_topic() const {
         return has_topic_in([](metadata::MirrorState state) { return state != metadata::MirrorState::paused; });
     }

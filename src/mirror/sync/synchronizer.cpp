@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <moldau/base/log.h>
+#include <moldau/metadata/topic_name.h>
 
 namespace moldau::mirror {
 
@@ -32,6 +33,21 @@ client::Failure from_source(client::Failure failure) {
     return failure;
 }
 
+/// Returns the topics that are being copied or are about to be. `_schemas` counts even if this cluster has its own.
+std::set<std::string> topics_with_schemas(const Round& round) {
+    const bool takes_new_topics = !round.has_taken_over();
+    std::set<std::string> topics;
+    for (const auto& [name, info] : round.source.cluster().topics) {
+        const metadata::MirrorTopic own = metadata::mirror_topic_of(*round.image, name);
+        const bool is_new = name == metadata::registry_topic || !round.image->find_topic(std::string_view(name));
+        const bool is_copied = own.mirror == round.mirror
+                                   ? is_copy(own.state)
+                                   : is_new && takes_new_topics && round.selection.has_topic(name);
+        if (is_copied && !round.selection.topics_without_schemas.match(name)) topics.insert(name);
+    }
+    return topics;
+}
+
 }  // namespace
 
 Synchronizer::Synchronizer(std::string mirror, const node::Node& node, Sessions& sessions, runtime::Transport& local,
@@ -53,6 +69,7 @@ void Synchronizer::update(const metadata::MirrorSettings& settings) {
 
 void Synchronizer::close() {
     local_->close();
+    schemas_.close();
     if (source_) source_->close();
     scheduler_.stop();
 }
@@ -155,6 +172,7 @@ Task<Outcome<>> Synchronizer::run_steps(Round& round) {
         MOLDAU_CO_CHECK(co_await client::change_mirror(round.local, mirror_, {{"source.cluster.id", id}}, false));
     MOLDAU_CO_TRY(overview, co_await client::fetch_mirrors(round.local));
     round.overview = std::move(overview);
+    round.problems = co_await schemas_.copy(round.settings, topics_with_schemas(round), false);
     const Outcome<> topics = co_await synchronize_topics(round);
     for (const std::string& topic : round.attached_topics) {
         memory_.on_attachment(topic);

@@ -9,6 +9,7 @@
 
 #include "sync/records.h"
 #include "sync/round.h"
+#include "sync/schemas.h"
 
 namespace moldau::mirror {
 
@@ -24,6 +25,11 @@ class Synchronizer {
 
     /// Completes after a full round that began after the call; with false if the rounds have ended.
     runtime::Task<bool> complete_round(bool is_defining);
+
+    /// Copies the schemas that the source has now for these topics. Returns the problems of the mirror's schemas.
+    runtime::Task<std::vector<client::RoundProblem>> copy_schemas(std::set<std::string> topics) {
+        return schemas_.copy(settings_, std::move(topics), true);
+    }
 
     /// Works on a comparison of records for a moment. One that it does not know begins again.
     runtime::Task<Outcome<client::RecordProgress>> compare_records(std::vector<std::string> topics, std::int64_t id);
@@ -49,6 +55,7 @@ class Synchronizer {
     runtime::Transport& local_transport_;
     const SessionPtr local_;
     LocalGroups local_groups_{*local_};
+    SchemaCopier schemas_{mirror_, node_, sessions_, local_transport_};
     SessionPtr source_;
     metadata::MirrorSettings settings_;
     bool has_new_settings_ = false;

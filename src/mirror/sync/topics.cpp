@@ -10,6 +10,7 @@
 #include <moldau/client/admin/topics.h>
 #include <moldau/config/config_def.h>
 #include <moldau/metadata/enforced_settings.h>
+#include <moldau/metadata/topic_name.h>
 #include <moldau/protocol/messages/create_topics.h>
 
 #include "sync/round.h"
@@ -65,9 +66,7 @@ struct Pair {
 
 class TopicRound {
  public:
-    explicit TopicRound(Round& round)
-        : round_(round),
-          has_taken_over_(!round.kind.is_defining && round.has_own_topic() && !round.has_topic_in(metadata::is_copy)) {}
+    explicit TopicRound(Round& round) : round_(round) {}
 
     Task<Outcome<>> run() {
         std::vector<Pair> pairs;
@@ -127,7 +126,8 @@ class TopicRound {
         } else if (is_ours(pair) && pair.mirror.state == MirrorState::promoted &&
                    (obstacle_at_source(&pair.source, pair.mirror).empty() || theirs.source_id == pair.own->id)) {
             round_.promoted_topics.insert(pair.name);
-        } else {
+        } else if (pair.name != metadata::registry_topic || theirs.source_id == pair.own->id) {
+            // The schemas of an unrelated registry are added to this cluster's.
             round_.report(round_problems::conflict, pair.name,
                           theirs.source_id == pair.own->id
                               ? "the source has promoted its copy of this topic; run 'moldau mirror attach' to mirror "
@@ -168,9 +168,10 @@ class TopicRound {
                                                           {pair.source.id, theirs, source_epoch});
             const auto protection = settings.find(std::string(metadata::protected_key));
             if (obstacle.empty() && metadata::is_protected(*round_.image, pair.name) &&
+                !metadata::is_protected_by_default(pair.name) &&
                 (protection == settings.end() || protection->second.value != "true"))
                 obstacle =
-                    "it is protected here but not at the source, and the mirror repeats the source's deletions here. "
+                    "it is protected here but not at the source, and a rejoin may replace it by the source's records. "
                     "Protect it there, or set moldau.protected=false here";
             if (!obstacle.empty()) return round_.report(round_problems::topic, pair.name, std::move(obstacle));
         }
@@ -178,6 +179,7 @@ class TopicRound {
         SettingChanges changes = changes_of_settings(settings, own, round_.selection);
         const Retention retention = round_.source_retentions[pair.name] = retention_in(settings);
         if (is_attached || may_have_own_records(pair)) postpone_deletions(pair, retention, changes);
+        if (metadata::is_protected(*round_.image, pair.name)) withhold_deletions(pair, own, changes);
         SettingChanges checks = plan_inheritance(pair, changes, own);
         copy_protection(settings, own, changes);
         if (is_attached) checks[std::string(mirror_keys::resets_groups)] = "true";
@@ -228,6 +230,28 @@ class TopicRound {
         if (postponed > 0)
             round_.report(round_problems::incomplete, pair.name,
                           "it takes the source's retention and compaction once all partitions are being copied");
+    }
+
+    /// A protected topic takes no setting of its source with which it would keep fewer records.
+    void withhold_deletions(const Pair& pair, const metadata::ConfigMap& own, SettingChanges& changes) {
+        metadata::ConfigMap after = own;
+        for (const auto& [key, value] : changes) {
+            if (value) {
+                after.set(key, *value);
+            } else {
+                after.erase(key);
+            }
+        }
+        const std::string loss = metadata::find_loss(pair.name, round_.config.topic(own), round_.config.topic(after));
+        if (loss.empty()) return;
+        std::erase_if(changes, [](const auto& change) {
+            const std::string& key = change.first;
+            return key == "cleanup.policy" || key.contains("retention.") || key.ends_with(".compaction.lag.ms");
+        });
+        round_.report(round_problems::topic, pair.name,
+                      fmt::format("it is protected here, and with the source's settings {}. To take them, set "
+                                  "moldau.protected=false here",
+                                  loss));
     }
 
     SettingChanges plan_inheritance(const Pair& pair, const SettingChanges& changes,
@@ -347,8 +371,7 @@ class TopicRound {
     }
 
     Round& round_;
-    /// A source that returns after a failover must not bring back topics that were deleted here.
-    const bool has_taken_over_;
+    const bool has_taken_over_ = round_.has_taken_over();
     const bool may_store_checks_ = round_.may_store_checks();
     std::vector<protocol::CreateTopicsRequest> creations_;
     std::size_t new_partitions_ = 0;  ///< in the last of them

@@ -84,6 +84,9 @@ inline constexpr std::string_view undecided = "undecided";  ///< the same, and i
 inline constexpr std::string_view group =
     "group";  ///< a topic in which a group would skip or repeat; also `incomplete`
 inline constexpr std::string_view records = "records";  ///< a topic with other records than the source's
+inline constexpr std::string_view schemas = "schemas";  ///< a topic whose records might decode as something else
+inline constexpr std::string_view schemas_pending = "schemas-pending";  ///< a topic, or none; passes by itself
+inline constexpr std::string_view schemas_hidden = "schemas-hidden";    ///< none; only a warning
 }  // namespace round_problems
 
 struct RoundProblem {
@@ -92,7 +95,7 @@ struct RoundProblem {
     std::string message;
 
     bool needs_operator() const;
-    bool is_warning() const { return kind == round_problems::replicas; }
+    bool is_warning() const { return kind == round_problems::replicas || kind == round_problems::schemas_hidden; }
     std::string to_text() const;
     friend auto operator<=>(const RoundProblem&, const RoundProblem&) = default;
 };
@@ -169,6 +172,9 @@ runtime::Task<Outcome<SourceInfo>> fetch_source_ends(Session& session, std::stri
 /// Completes after a whole round, with its problems.
 runtime::Task<Outcome<MirrorInfo>> synchronize_mirror(
     Session& session, std::string mirror, protocol::MirrorAction action = protocol::MirrorAction::synchronize);
+/// Completes once the mirror has copied the schemas that the source now has for `topics`, with the problems of that.
+runtime::Task<Outcome<MirrorInfo>> synchronize_schemas(Session& session, std::string mirror,
+                                                       std::vector<std::string> topics);
 
 struct RecordProgress {
     std::int64_t comparison = 0;  ///< 0 once it has ended
