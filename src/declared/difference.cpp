@@ -40,12 +40,6 @@ bool is_same_setting(const ConfigDef* def, std::string_view declared, std::strin
     }
 }
 
-/// Returns whether the setting of a topic or of the cluster decides when records are deleted.
-bool is_retention_setting(std::string_view name) {
-    if (name.starts_with("log.")) name.remove_prefix(4);
-    return name.starts_with("retention.") || name == "cleanup.policy";
-}
-
 template <class Key, class State>
 const State& state_or_empty(const std::map<Key, State>& states, const Key& key) {
     static const State empty{};
@@ -106,15 +100,8 @@ class BrokerComparison {
                                          change.entity.name, name));
                 continue;
             }
-            if (!report_.prune(kind, change.entity.name, fmt::format("{} {} -> (default)", name, *setting.value)))
-                continue;
-            change.removed.push_back(name);
-            if (is_retention_setting(name))
-                report_.warn(fmt::format("--prune resets {} of {}, which may delete records", name,
-                                         is_cluster ? "the cluster" : "topic " + change.entity.name));
-            if (name.starts_with("moldau.remote."))
-                report_.warn(fmt::format("--prune resets {} of {}, so a restore may bring back fewer records", name,
-                                         is_cluster ? "the cluster" : "topic " + change.entity.name));
+            if (report_.prune(kind, change.entity.name, fmt::format("{} {} -> (default)", name, *setting.value)))
+                change.removed.push_back(name);
         }
         if (!change.set.empty() || !change.removed.empty()) changes_.settings.push_back(std::move(change));
     }

@@ -108,9 +108,9 @@ class ApplyTest(unittest.TestCase):
         self.assertIn("retention.ms: -1", self.node.export())
         drift = json.loads(self.node.apply(declared, "-o", "json"))
         self.assertEqual((drift["changes"], [each["name"] for each in drift["undeclared"]]), ([], ["a", "old"]))
-        self.node.apply(declared, "--prune")
+        self.node.apply(declared, "--prune", "--accept-loss")
         self.assertEqual(self.node.topics(), {"a", "old"})
-        self.node.apply(declared, "--prune", "--execute")
+        self.node.apply(declared, "--prune", "--accept-loss", "--execute")
         self.assertEqual(self.node.topics(), {"a"})
         self.assertNotIn("retention.ms", self.node.export())
 
@@ -295,6 +295,35 @@ class UnusualNamesTest(unittest.TestCase):
         self.source.registry.register("a", avro_record("R", *(f"f{index}" for index in range(24600))))
         self.source.registry.register("b", json.dumps({"title": '"' * 524000}), schemaType="JSON")
         self.assert_export_is_applied()
+
+
+class ResetTest(unittest.TestCase):
+    def test_reset_that_keeps_fewer_records_needs_accept_loss(self):
+        node = self.enterContext(integration.broker(**{"log.retention.hours": 1}))
+
+        def apply(cluster, topic, *flags):
+            declared = json.dumps({"config": cluster, "topics": [{"name": "t", "config": topic}]})
+            return cli(node, "apply", "-f", "-", "--prune", "--execute", *flags, stdin=declared)
+
+        forever, all_forever = {"retention.ms": -1}, {"log.retention.ms": -1}
+        for before, after, is_loss in (
+            (({}, forever), ({}, {}), True),
+            (({}, {"retention.ms": 7_200_000}), ({}, {}), True),
+            (({}, {"cleanup.policy": "compact"}), ({}, {}), True),
+            ((all_forever, {}), ({}, {}), True),
+            ((all_forever, forever), ({"log.retention.ms": 1000}, {}), True),
+            (({"moldau.remote.delete.delay.ms": 10**10}, {}), ({}, {}), True),
+            (({}, {"retention.ms": 1000, "retention.bytes": 1000}), ({}, {}), False),
+            (({}, forever), (all_forever, {}), False),
+            (({}, {**forever, "retention.bytes": 1000}), ({}, {"retention.ms": 1000}), False),
+        ):
+            with self.subTest(before=before, after=after):
+                self.assertEqual(apply(*before).returncode, 0)
+                done = apply(*after)
+                self.assertEqual(done.returncode, USAGE if is_loss else 0, done.stderr)
+                self.assertEqual("--accept-loss" in done.stderr, is_loss)
+                self.assertEqual(apply(*(before if is_loss else after)).stdout, NOTHING)
+                self.assertEqual(apply({}, {}, "--accept-loss").returncode, 0)
 
 
 class SecuredApplyTest(unittest.TestCase):

@@ -19,8 +19,9 @@ void define_declared(CLI::App& root, Plan& plan) {
     apply.add_flag("--execute", asked->executes, "Make the changes; otherwise they are only shown");
     apply.add_flag("--prune", asked->prunes,
                    "Also delete objects and settings that the files do not declare, but only in sections that the "
-                   "files contain. Deleted topics lose their records. A topic whose retention.ms or cleanup.policy is "
-                   "reset may lose records too");
+                   "files contain. Deleted topics lose their records");
+    apply.add_flag("--accept-loss", asked->accepts_loss,
+                   "Let --prune reset settings such as retention.ms although the default keeps fewer records");
     apply
         .add_option("--strimzi-cluster", asked->strimzi_cluster,
                     "Skip resources whose label strimzi.io/cluster names another cluster")

@@ -6,6 +6,7 @@
 #include <moldau/client/net_connector.h>
 #include <moldau/declared/broker_requests.h>
 #include <moldau/declared/present_state.h>
+#include <moldau/declared/reset_losses.h>
 #include <moldau/declared/schema_difference.h>
 #include <moldau/declared/state_writer.h>
 
@@ -85,6 +86,23 @@ runtime::Task<std::vector<Failure>> find_refusals(const Context& context, const 
     co_return refusals;
 }
 
+/// Returns the resets that would lose records. With --accept-loss it only names them.
+runtime::Task<std::vector<Failure>> refuse_losses(const Context& context, const Apply& asked,
+                                                  const declared::ClusterState& present,
+                                                  const declared::BrokerChanges& changes) {
+    const auto losses = co_await declared::find_reset_losses(context.session, present, changes);
+    if (!losses) co_return std::vector{losses.error()};
+    std::vector<Failure> refusals;
+    for (const std::string& loss : *losses) {
+        if (asked.accepts_loss)
+            context.note("moldau: {}", loss);
+        else
+            refusals.push_back(
+                {FailureKind::invalid, loss + ". Declare the values that you want, or add --accept-loss"});
+    }
+    co_return refusals;
+}
+
 /// Schemas come first, because the registry cannot validate them in advance.
 runtime::Task<std::vector<Failure>> make_changes(Session& session, const declared::BrokerChanges& changes,
                                                  declared::SchemaDifference* schemas) {
@@ -131,6 +149,7 @@ CommandTask run_command(const Context& context, const Apply& asked) {
         if (!compared) co_return context.report(compared.error());
     }
     std::vector<Failure> refusals = co_await find_refusals(context, report, changes, asked.executes);
+    if (refusals.empty()) refusals = co_await refuse_losses(context, asked, *present, changes);
     if (!refusals.empty()) co_return report_refusals(context, refusals, "nothing was changed");
 
     for (const std::string& warning : pattern_warnings(changes.new_acls)) context.note("moldau: warning: {}", warning);

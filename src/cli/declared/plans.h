@@ -15,6 +15,7 @@ struct Apply {
     std::vector<std::string> paths;  ///< files and directories; "-" is standard input
     bool executes = false;
     bool prunes = false;
+    bool accepts_loss = false;
     std::string strimzi_cluster{};
     std::string password_file{};                               ///< for the Secrets of new KafkaUsers
     std::shared_ptr<const declared::Declaration> declaration;  ///< read before the command connects

@@ -163,16 +163,6 @@ acls: [{principal: a, topic: a, operations: Read}]
               "- config: log.retention.ms 5 -> (default)\n- topic a: retention.ms -1 -> (default)\n- topic old\n");
 }
 
-TEST(DeclaredTest, PruneWarnsOnlyAboutResetSettingsThatDeleteRecords) {
-    const char* declared = "config: {}\ntopics: [{name: a}]";
-    const char* present =
-        "config: {log.retention.ms: -1}\ntopics: [{name: a, config: {cleanup.policy: compact, segment.ms: 5}}]";
-    EXPECT_TRUE(compare_files(declared, present, false).report.warnings().empty());
-    EXPECT_EQ(compare_files(declared, present, true).report.warnings(),
-              (std::vector<std::string>{"--prune resets log.retention.ms of the cluster, which may delete records",
-                                        "--prune resets cleanup.policy of topic a, which may delete records"}));
-}
-
 TEST(DeclaredTest, KeepTakesARegularExpressionForAPrefix) {
     const char* present = "topics: [{name: connect-offsets}, {name: logs.a}, {name: old}]";
     EXPECT_EQ(compare_files("topics: []\nkeep: {topics: ['connect-.*', 'logs.*']}", present, true).report.text(),
