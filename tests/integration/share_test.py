@@ -2,7 +2,11 @@
 """Share groups on one node, with `moldau consume --share-group` as their member."""
 
 import contextlib
+import os
+import pathlib
+import struct
 import subprocess
+import tempfile
 import unittest
 import urllib.request
 
@@ -10,9 +14,10 @@ from integration import broker, cli, create_topic, told
 
 # isort: split
 import processes
-from moldau_broker import MoldauBroker, binary
+from moldau_broker import ROOT, MoldauBroker, binary
 from processes import wait_until
 
+SHIFTED_CLOCK = os.environ.get("SHIFTED_CLOCK", str(ROOT / "build/release/tests/integration/libshifted_clock.so"))
 QUICK = {
     "offsets.topic.num.partitions": "2",
     "share.coordinator.state.topic.num.partitions": "2",
@@ -197,6 +202,31 @@ class ShareTest(unittest.TestCase):
         create_topic(self.broker, "jobs")
         self.assertEqual(redrive("--execute"), [(1, 0)])
 
+    def test_redrive_repeats_no_letter_after_a_failure_or_the_retention_of_offsets(self):
+        lead = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "lead"
+        lead.write_bytes(bytes(8))
+        environment = {"LD_PRELOAD": SHIFTED_CLOCK, "CLOCK_LEAD": str(lead)}
+        settings = {"offsets.retention.minutes": 1, "offsets.retention.check.interval.ms": 50}
+        self.start(1, "errors.deadletterqueue.topic.name=dlq.jobs", environment=environment, **settings)
+        create_topic(self.broker, "dlq.jobs")
+        for topic in ("jobs", "later"):
+            source = {"topic": topic, "partition": 0, "offset": 5, "group": "g"}
+            headers = [f"--header=__dlq.errors.{key}={text}" for key, text in source.items()]
+            self.run_cli("produce", "dlq.jobs", *headers, stdin="letter\n")
+        self.assertEqual(cli(self.broker, "group", "redrive", "g", "--execute").returncode, 4)
+        create_topic(self.broker, "later")
+        self.run_cli("group", "redrive", "g", "--execute")
+
+        # The expiry of two groups shows that both partitions of the offsets were searched.
+        for group in ("witness-1", "witness-2"):
+            self.run_cli("group", "reset-offsets", group, "--topic", "jobs", "--to-earliest", "--execute")
+        self.broker.stop()
+        lead.write_bytes(struct.pack("q", 120))
+        self.broker.start()
+        wait_until(lambda: "witness" not in self.run_cli("group", "list"), "the expiry of offsets")
+        self.assertEqual(told(self.broker, "group", "redrive", "g", "--execute"), [])
+        self.assertEqual(self.run_cli("consume", "jobs", "--from-beginning", "--exit-at-end"), "letter\n")
+
     def test_dead_letter_topic_that_cannot_work_gets_a_warning(self):
         self.start()
 
@@ -228,6 +258,10 @@ class ShareTest(unittest.TestCase):
         self.broker.stop()
         self.broker.start()
         self.assertEqual(self.take(2), [4, 5])
+
+
+if os.environ.get("MOLDAU_SANITIZE"):  # Sanitizers take no preloaded library.
+    del ShareTest.test_redrive_repeats_no_letter_after_a_failure_or_the_retention_of_offsets
 
 
 if __name__ == "__main__":

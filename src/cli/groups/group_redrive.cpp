@@ -9,6 +9,7 @@
 #include <moldau/client/offsets.h>
 #include <moldau/client/producer.h>
 #include <moldau/client/schemas_topic.h>
+#include <moldau/protocol/redrive_group.h>
 
 #include "../commands.h"
 #include "groups/letters.h"
@@ -31,7 +32,7 @@ class Redrive {
         : session_(context.session),
           asked_(asked),
           groups_(session_, context.notices()),
-          progress_group_(asked.group + ".redrive") {}
+          progress_group_(asked.group + std::string(protocol::redrive_group_suffix)) {}
 
     Task<Outcome<>> run() {
         // A deleted group may have left letters, so only a missing group without any is an error.
@@ -49,6 +50,10 @@ class Redrive {
             if (const auto found = done.find(partition); found != done.end()) next = std::max(next, found->second);
             while (next < ends.at(partition)) {
                 CLI_CO_TRY(letters, co_await read_letters(session_, partition, next, ends.at(partition), asked_.group));
+                // These letters share one commit, so a failure after some were sent would repeat them in each run.
+                for (const auto& [source, of_source] : letters.by_source) {
+                    CLI_CO_CHECK(co_await check_target(source));
+                }
                 for (auto& [source, of_source] : letters.by_source) {
                     CLI_CO_CHECK(co_await send_back(source, of_source));
                 }
@@ -91,7 +96,7 @@ class Redrive {
         co_return static_cast<std::int32_t>(topic->partitions.size());
     }
 
-    Task<Outcome<>> send_back(const TopicPartition& source, PartitionLetters& letters) {
+    Task<Outcome<>> check_target(const TopicPartition& source) {
         if (Outcome<> allowed = client::check_target_of_copies(source.topic); !allowed)
             co_return failed(FailureKind::other, fmt::format("dead letters of the internal topic '{}' are not sent "
                                                              "back; skip them with 'moldau group reset-offsets {}'",
@@ -105,6 +110,10 @@ class Redrive {
                 fmt::format(
                     "{} does not exist. Create it, or skip its dead letters with 'moldau group reset-offsets {}'",
                     to_text(source), progress_group_));
+        co_return Outcome<>();
+    }
+
+    Task<Outcome<>> send_back(const TopicPartition& source, PartitionLetters& letters) {
         RedriveCount& count = counts_[source];
         Producer& producer = producer_of(source.topic);
         std::int64_t added = 0;
@@ -169,7 +178,7 @@ void print_redriven(const Context& context, const GroupRedrive& asked,
     for (const auto& [source, count] : counts) {
         json.begin_object().field("topic", source.topic).field("partition", source.partition);
         json.field("records", count.records).field("gone", count.gone).field("executed", asked.execute).end_object();
-        table.add({visible(source.topic), std::to_string(source.partition), std::to_string(count.records),
+        table.add({source.topic, std::to_string(source.partition), std::to_string(count.records),
                    std::to_string(count.gone)});
     }
     if (context.json()) return context.print(json.end_array().take() + "\n");

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include <moldau/base/utc.h>
+#include <moldau/protocol/redrive_group.h>
 
 #include "records.h"
 #include "utf16.h"
@@ -122,7 +123,7 @@ std::size_t answer_bytes(const Group* group, const OffsetFetchGroup& request) {
 
 bool has_expired(const Turn& turn, const Group& group, const CommittedOffset& offset) {
     const std::optional<Timestamp> from = group.kind().retained_from(offset);
-    if (!from) return false;
+    if (!from || group.id.ends_with(protocol::redrive_group_suffix)) return false;
     if (offset.expires_at != no_timestamp) return turn.context.wall_time >= offset.expires_at;
     return turn.context.wall_time - *from >= turn.options.offsets_retention_ms;
 }
