@@ -35,10 +35,10 @@ std::string summary_of(const ClusterState& state) {
     } else if (state.quorum.error().code == FailureKind::denied) {
         controller = "unknown";
     }
+    const std::string checked = fmt::format("{}{}", partitions, state.all_topics ? "" : ", and perhaps more");
     return fmt::format("Cluster:     {}\nBrokers:     {}\nController:  {}\nPartitions:  {}\n",
                        state.brokers.cluster_id + (state.name.empty() ? "" : fmt::format(" ({})", visible(state.name))),
-                       brokers, controller,
-                       state.has_topics ? std::to_string(partitions) : "not checked: no broker could be asked");
+                       brokers, controller, state.has_topics ? checked : "not checked: no broker could be asked");
 }
 
 std::string report_of(const ClusterState& state, const std::vector<Problem>& problems) {

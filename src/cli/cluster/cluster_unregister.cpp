@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include <moldau/base/json.h>
+#include <moldau/client/admin/all_topics.h>
 #include <moldau/client/admin/brokers.h>
 
 #include "../commands.h"
@@ -11,7 +12,7 @@ namespace {
 
 /// Returns how many partitions count on a broker.
 runtime::Task<Outcome<std::size_t>> count_replicas(Session& session, NodeId broker) {
-    CLI_CO_CHECK(co_await session.refresh(std::nullopt));
+    CLI_CO_CHECK(co_await refresh_all_topics(session));
     std::size_t count = 0;
     for (const auto& [name, topic] : session.cluster().topics)
         for (const auto& [index, partition] : topic.partitions)
@@ -40,6 +41,7 @@ CommandTask run_command(const Context& context, const UnregisterBroker& asked) {
                                                      : fmt::format("Unregistered broker {}.\n", asked.broker);
     context.print(context.json() ? json.take() + "\n" : text);
     const auto left = co_await count_replicas(context.session, asked.broker);
+    if (!left) context.note("moldau: could not check whether replicas are left on it: {}", left.error().message);
     if (left && *left > 0)
         context.note(
             "moldau: partitions that still have a replica on broker {0}: {1}; move these replicas to others with "

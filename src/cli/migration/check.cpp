@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include <moldau/base/json.h>
+#include <moldau/client/admin/all_topics.h>
 #include <moldau/client/admin/brokers.h>
 #include <moldau/client/admin/configs.h>
 #include <moldau/runtime/endpoint_text.h>
@@ -44,7 +45,7 @@ Task<Outcome<MigrationFacts>> gather_facts(const Context& context) {
     facts.bootstrap_server = to_text(session.bootstrap().front());
     CLI_CO_TRY(features, co_await fetch_features(session));
     facts.features = std::move(features);
-    CLI_CO_CHECK(co_await session.refresh(std::nullopt));
+    CLI_CO_CHECK(co_await refresh_all_topics(session));
     facts.cluster = session.cluster();
     CLI_CO_CHECK(co_await read_broker_files(session, facts));
     std::vector<std::string> topics;

@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include <moldau/base/json.h>
+#include <moldau/client/admin/all_topics.h>
 #include <moldau/client/admin/brokers.h>
 #include <moldau/client/admin/configs.h>
 
@@ -52,7 +53,7 @@ Task<Outcome<NodeStatuses>> survey_nodes(const Session& origin) {
     CLI_CO_CHECK(require_broker(*session));
     CLI_CO_TRY(quorum, co_await fetch_quorum(*session));
     CLI_CO_TRY(brokers, co_await fetch_brokers(*session));
-    CLI_CO_CHECK(co_await session->refresh(std::nullopt));
+    CLI_CO_CHECK(co_await refresh_all_topics(*session));
     const ClusterInfo cluster = session->cluster();
     std::vector<std::string> topics;
     for (const auto& [name, topic] : cluster.topics) topics.push_back(name);

@@ -4,11 +4,11 @@
 
 #include <moldau/base/json.h>
 #include <moldau/base/plural.h>
+#include <moldau/client/admin/all_topics.h>
 #include <moldau/client/admin/brokers.h>
 #include <moldau/client/admin/configs.h>
 #include <moldau/client/admin/move_requests.h>
 #include <moldau/metadata/enforced_settings.h>
-#include <moldau/protocol/messages/describe_balance.h>
 #include <moldau/protocol/messages/incremental_alter_configs.h>
 
 #include "moves/commands.h"
@@ -64,20 +64,9 @@ runtime::Task<Outcome<TopicPartitionSet>> shift_leaders(Session& session, const 
     co_return misled;
 }
 
-/// Asks the broker itself, because Metadata hides the topics that the user may not describe.
-MoveTask check_hidden_leaders(Session& session, NodeId broker) {
-    if (!session.cluster().brokers.contains(broker)) co_return Outcome<>();
-    protocol::DescribeBalanceRequest request;
-    request.include_traffic = true;
-    CLI_CO_TRY(answer, co_await session.call(request, {.node = broker}));
-    if (answer->error_code != protocol::ErrorCode::none)
-        co_return std::unexpected(failure_of(answer->error_code, "the broker's partitions"));
-    for (const auto& led : answer->traffic)
-        if (!session.cluster().topics.contains(led.topic.str()))
-            co_return failed(FailureKind::other,
-                             "the broker still leads topics that you may not describe; repeat the command with "
-                             "Describe on all topics");
-    co_return Outcome<>();
+/// Requires: `names` is not empty.
+std::string first_and_count(const TopicPartitionSet& names) {
+    return to_text(*names.begin()) + (names.size() > 1 ? fmt::format(" and {} more", names.size() - 1) : "");
 }
 
 }  // namespace
@@ -88,9 +77,14 @@ MoveTask run_move_command(const Context& context, const ClusterDrain& asked) {
     if (!asked.is_undone && !brokers.by_id.contains(asked.broker))
         co_return failed(FailureKind::not_found,
                          fmt::format("there is no broker {}; 'moldau cluster describe' shows them", asked.broker));
+    CLI_CO_CHECK(co_await refresh_all_topics(session));
     CLI_CO_CHECK(co_await mark_drained(session, asked));
     CLI_CO_TRY(left, co_await shift_leaders(session, asked));
-    if (!asked.is_undone) CLI_CO_CHECK(co_await check_hidden_leaders(session, asked.broker));
+    // A stopped broker leads nothing, but its partitions may have found no other leader.
+    const TopicPartitionSet offline = partitions_where(session.cluster(), [&](const PartitionInfo& each) {
+        return !session.cluster().brokers.contains(each.leader) && std::ranges::contains(each.replicas, asked.broker);
+    });
+    if (!asked.is_undone) left.insert(offline.begin(), offline.end());
     const std::size_t led = partitions_where(session.cluster(), [&asked](const PartitionInfo& each) {
                                 return each.leader == asked.broker;
                             }).size();
@@ -111,12 +105,15 @@ MoveTask run_move_command(const Context& context, const ClusterDrain& asked) {
             counted(left.size(), "other partition"));
         co_return Outcome<>();
     }
-    const std::string others = left.size() > 1 ? fmt::format(" and {} more", left.size() - 1) : "";
+    if (!offline.empty())
+        co_return failed(FailureKind::other,
+                         fmt::format("it has a replica of {}, which no broker leads; see 'moldau cluster health'",
+                                     first_and_count(offline)));
     co_return failed(
         FailureKind::other,
-        fmt::format("it still leads {}{}, because every other replica is out of sync or drained, or the next leader's "
+        fmt::format("it still leads {}, because every other replica is out of sync or drained, or the next leader's "
                     "broker has a new address; 'moldau partition move' gives a partition other replicas",
-                    to_text(*left.begin()), others));
+                    first_and_count(left)));
 }
 
 }  // namespace moldau::cli

@@ -6,6 +6,7 @@
 #include <moldau/base/json.h>
 #include <moldau/base/plural.h>
 #include <moldau/base/utc.h>
+#include <moldau/client/admin/all_topics.h>
 #include <moldau/metadata/topic_name.h>
 #include <moldau/runtime/endpoint_text.h>
 
@@ -74,7 +75,7 @@ runtime::Task<Outcome<>> forget_cluster(const Context& context, const RemoteComm
                          fmt::format("'{}' is not the id of a backup's owner; use the part before the slash of a name "
                                      "that 'moldau remote list --config FILE --backups' shows",
                                      asked.backup));
-    CLI_CO_CHECK(co_await context.session.refresh(std::nullopt));
+    CLI_CO_CHECK(co_await refresh_all_topics(context.session));
     std::set<TopicId> live_topics;
     for (const auto& [name, topic] : context.session.cluster().topics) live_topics.insert(topic.id);
     if (live_topics.contains(*owner))

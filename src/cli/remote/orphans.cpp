@@ -4,6 +4,7 @@
 #include <set>
 
 #include <moldau/base/json.h>
+#include <moldau/client/admin/all_topics.h>
 #include <moldau/client/admin/remote_logs.h>
 #include <moldau/client/consumer.h>
 #include <moldau/client/offsets.h>
@@ -126,7 +127,7 @@ Task<Outcome<std::set<TopicId>>> find_absent_topics(Session& session, const Cata
 
 /// Returns the partitions with offsets that are neither local nor in a known copy.
 Task<Outcome<std::set<tiering::PartitionKey>>> find_gaps(Session& session) {
-    CLI_CO_CHECK(co_await session.refresh(std::nullopt));
+    CLI_CO_CHECK(co_await refresh_all_topics(session));
     const RemoteOverview overview = co_await fetch_remote_logs(session);
     std::set<tiering::PartitionKey> gaps;
     for (const auto& [name, replica] : overview.replicas)

@@ -1,5 +1,6 @@
 // `moldau rule`.
 
+#include <moldau/client/admin/all_topics.h>
 #include <moldau/client/admin/configs.h>
 #include <moldau/client/admin/rules.h>
 #include <moldau/metadata/topic_rules.h>
@@ -14,7 +15,7 @@ void print_rules(const Context& context, const Rules& rules) {
     Table table({{"RULE"}, {"PREFIX"}, {"PART"}, {"ALLOWED"}});
     for (auto [rule, parts] : rules) {
         const auto prefix = parts.extract(std::string(metadata::rule_part::prefix));
-        for (const auto& [part, value] : parts) table.add({rule, prefix ? prefix.mapped() : "-", part, visible(value)});
+        for (const auto& [part, value] : parts) table.add({rule, prefix ? prefix.mapped() : "-", part, value});
     }
     Json json;
     if (rules.empty()) context.note("moldau: there are no rules");
@@ -23,7 +24,7 @@ void print_rules(const Context& context, const Rules& rules) {
 
 void print_broken_rules(const Context& context, const std::vector<BrokenRule>& broken) {
     Table table({{"TOPIC"}, {"BREAKS RULE"}, {"REASON"}});
-    for (const auto& [topic, rule, reason] : broken) table.add({topic, rule, visible(reason)});
+    for (const auto& [topic, rule, reason] : broken) table.add({topic, rule, reason});
     Json json;
     context.print(context.json() ? write_broken_rules(json, broken).take() + "\n" : table.empty() ? "" : table.text());
 }
@@ -47,6 +48,7 @@ runtime::Task<Outcome<ExitCode>> run_rule_command(const Context& context, const 
     }
     if (asked.verb == Verb::check) {
         CLI_CO_TRY(broken, co_await find_broken_rules(context.session, rules));
+        if (broken.empty() && !rules.empty()) CLI_CO_CHECK(co_await check_no_topic_is_hidden(context.session));
         print_broken_rules(context, broken);
         if (broken.empty()) context.note("No topic breaks a rule.");
         co_return broken.empty() ? ExitCode::ok : ExitCode::failed;

@@ -1,5 +1,6 @@
 #include <chrono>
 
+#include <moldau/client/admin/all_topics.h>
 #include <moldau/client/admin/hanging.h>
 #include <moldau/client/time_span.h>
 
@@ -17,6 +18,7 @@ namespace {
 Task<Outcome<TopicPartitionSet>> partitions_to_search(const Context& context, const TransactionFindHanging& asked) {
     Session& session = context.session;
     CLI_CO_TRY(partitions, co_await find_partitions(session, asked.filters, InternalTopics::included));
+    if (asked.filters.empty()) CLI_CO_CHECK(co_await check_no_topic_is_hidden(session));
     if (asked.broker && !session.cluster().brokers.contains(*asked.broker))
         co_return failed(FailureKind::not_found, fmt::format("broker {} is not in the cluster", *asked.broker));
     std::erase_if(partitions, [&](const TopicPartition& each) {

@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include <moldau/client/admin/all_topics.h>
 #include <moldau/client/admin/brokers.h>
 #include <moldau/client/admin/cluster_layout.h>
 #include <moldau/protocol/messages/list_partition_reassignments.h>
@@ -86,7 +87,7 @@ Task<Outcome<ClusterLayout>> fetch_layout(Session& session) {
     CLI_CO_TRY(running, co_await fetch_running_moves(session));
     if (!running.empty())
         co_await runtime::sleep_until(session.shard(), runtime::after(session.shard().now(), metadata_delay));
-    CLI_CO_CHECK(co_await session.refresh(std::nullopt));
+    CLI_CO_CHECK(co_await refresh_all_topics(session));
     const ClusterInfo cluster = session.cluster();
     CLI_CO_TRY(registered, co_await fetch_brokers(session));
 

@@ -383,6 +383,11 @@ class Search {
     }
 
     void report_failed_checks() {
+        if (!state_.all_topics)
+            problems_.push_back(
+                {.kind = "check-failed",
+                 .message = fmt::format("Could not check all topics: {}.", state_.all_topics.error().message),
+                 .remedy = "Run the command again, as a user with Describe and DescribeConfigs on all topics."});
         for (const auto& [subject, error] : state_.failed_checks)
             problems_.push_back(
                 {.kind = "check-failed",
@@ -489,11 +494,6 @@ std::vector<Problem> find_notices(const ClusterState& state) {
     };
     if (!state.drained) {
         add_unknown("whether brokers are drained", state.drained.error());
-        if (state.has_topics && state.drained.error().code == FailureKind::denied)
-            notices.push_back({.kind = "unknown",
-                               .message = fmt::format("Only the topics that this user may describe were checked: {}.",
-                                                      state.metadata.topics.size()),
-                               .remedy = "To check all topics, use a user with Describe on all topics."});
     } else if (!state.drained->empty()) {
         notices.push_back(
             {.kind = "broker-drained",

@@ -2,6 +2,7 @@
 
 #include <moldau/base/number.h>
 #include <moldau/base/plural.h>
+#include <moldau/client/admin/all_topics.h>
 #include <moldau/client/admin/certificates.h>
 #include <moldau/client/admin/configs.h>
 #include <moldau/client/admin/mirror_problems.h>
@@ -228,6 +229,7 @@ Task<void> survey_tables(const Session& origin, ClusterState& state) {
 Task<Outcome<>> survey_topics(Session& session, ClusterState& state) {
     CLI_CO_CHECK(co_await session.refresh(std::nullopt));
     state.metadata = session.cluster();
+    state.all_topics = co_await check_no_topic_is_hidden(session);
     std::vector<std::string> names;
     names.reserve(state.metadata.topics.size());
     for (const auto& [name, topic] : state.metadata.topics) names.push_back(name);

@@ -121,7 +121,10 @@ Task<Outcome<bool>> remove_throttles(Session& session, const Moves& ended) {
     for (const auto& [topic, names_replicas] : throttled)
         if ((names_replicas || has_topic(ended, topic)) && !has_topic(running, topic)) released[topic];
     // The rates go first, so that an interrupted command leaves topics that the next one finds.
-    if (released.size() == throttled.size()) CLI_CO_CHECK(co_await change_rates(session, std::nullopt));
+    const bool has_hidden_moves =
+        std::ranges::any_of(running, [&](const auto& each) { return session.topic(each.first.topic) == nullptr; });
+    if (released.size() == throttled.size() && !has_hidden_moves)
+        CLI_CO_CHECK(co_await change_rates(session, std::nullopt));
     CLI_CO_CHECK(co_await change_topics(session, released));
     co_return !released.empty();
 }

@@ -9,6 +9,7 @@
 #include <moldau/client/session.h>
 #include <moldau/protocol/api_table.h>
 #include <moldau/protocol/messages/api_versions.h>
+#include <moldau/protocol/messages/describe_acls.h>
 #include <moldau/protocol/messages/list_partition_reassignments.h>
 #include <moldau/protocol/messages/metadata.h>
 #include <moldau/protocol/reader.h>
@@ -42,6 +43,11 @@ class FakeCluster final : public Connector {
             [](const protocol::ListPartitionReassignmentsRequest&, const Asked&) {
                 return protocol::ListPartitionReassignmentsResponse();
             });
+        answer<protocol::DescribeAclsRequest>([](const protocol::DescribeAclsRequest&, const Asked&) {
+            protocol::DescribeAclsResponse response;
+            response.error_code = protocol::ErrorCode::security_disabled;
+            return response;
+        });
     }
 
     /// `make` gets the decoded request and gives the response.

@@ -12,6 +12,7 @@ struct ClusterLayout {
     Moves running;
 };
 
+/// Fails unless the user sees all topics.
 runtime::Task<Outcome<ClusterLayout>> fetch_layout(Session& session);
 
 /// A running move as the controller lists it.

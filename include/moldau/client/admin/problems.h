@@ -57,6 +57,7 @@ struct ClusterState {
     std::optional<Outcome<BalancerStatus>> balancer{};  ///< absent if the cluster has none, or was not asked
     std::string name{};                                 ///< of the cluster; may be empty
     std::map<TopicPartition, FutureSegment> future_segments{};
+    Outcome<> all_topics{};  ///< fails if `metadata` may lack topics
 };
 
 /// Returns causes before their effects: disks, controllers, brokers, partitions.
