@@ -9,6 +9,7 @@ from integration import SHARDS, cli, create_topic, kcat, processes, run
 
 # isort: split
 import secured
+import wire
 from schema_registry import avro_record
 
 MONEY = 'syntax = "proto3"; package m; message Money { int32 cents = 1; }'
@@ -44,6 +45,23 @@ class SchemaCommands(unittest.TestCase):
             registry or self.address,
             *flags,
         )
+
+    def test_decimal_with_a_quoted_scale_is_refused_but_a_stored_one_is_served(self):
+        decimal = json.dumps({"type": "bytes", "logicalType": "decimal", "precision": 9, "scale": "2"})
+        key = {"keytype": "SCHEMA", "subject": "t-value", "version": 1, "magic": 1}
+        value = {"subject": "t-value", "version": 1, "id": 7, "schema": decimal, "deleted": False}
+        cli(self.broker, "topic", "create", "_schemas", "--config", "cleanup.policy=compact")
+        with wire.Connection(self.broker.port) as connection:
+            batch = wire.record_batch([json.dumps(value).encode()], keys=[json.dumps(key).encode()])
+            connection.produce("_schemas", batch)
+        self.broker.kill()
+        self.broker.start()
+        integration.wait_for_log(self.broker, "schema registry on")
+        self.assertIn('"scale"', self.schema("register", "new", "-", "--type", "avro", stdin=decimal, status=1))
+        self.assertEqual(json.loads(self.schema("get", "t-value")), json.loads(decimal))
+        self.assertEqual(self.produce("12\n", "--schema").returncode, 1)
+        self.assertEqual(self.produce('"BOI="\n', "--schema").returncode, 0)
+        self.assertEqual(self.consume().stdout, '"BOI="\n')
 
     def test_subject_is_registered_checked_listed_and_deleted(self):
         subject, file = "a/b c", self.broker.directory / "r.json"

@@ -33,7 +33,7 @@ struct Reference {
 
 enum class Origin {
     user,
-    registry,  ///< Avro's names are not validated, because older registries have stored invalid ones
+    registry,  ///< Avro's names and decimals are not validated, because registries have stored invalid ones
 };
 
 /// Parses and validates `text`. Protobuf may also be a FileDescriptorProto in base64, and imports google/protobuf/*,

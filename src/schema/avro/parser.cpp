@@ -40,7 +40,7 @@ std::optional<int> int_attribute(const JsonNode& node, std::string_view name) {
 
 std::optional<DecimalType> decimal_of(const Type& type) {
     const int precision = int_attribute(*type.source, "precision").value_or(0);
-    const int scale = int_attribute(*type.source, "scale").value_or(0);
+    const int scale = type.source->find("scale") == nullptr ? 0 : int_attribute(*type.source, "scale").value_or(-1);
     if (precision < 1 || precision > max_decimal_digits || scale < 0 || scale > precision) return std::nullopt;
     const bool fits_fixed = type.kind == Kind::fixed && type.size <= max_decimal_digits / 2 &&
                             precision <= (8.0 * static_cast<double>(type.size) - 1) * std::log10(2.0);
@@ -88,7 +88,7 @@ class Parser {
         if (!kind) return find_named(*name, space, path, result);
 
         Type& type = add(*kind, node, result);
-        if (!read_details(type, space, path)) return false;
+        if (!read_details(type, space, path) || !check_decimal(node, path)) return false;
         read_logical_type(type);
         return true;
     }
@@ -135,6 +135,18 @@ class Parser {
     bool check_name(std::string_view name, const Path& path) {
         return is_valid_name(name) || (origin_ == Origin::registry && !name.empty()) ||
                findings_.reject(path, "'{}' is no valid name; use letters, digits and _, and no digit first", name);
+    }
+
+    /// Libraries disagree on a scale such as "2": some apply it, and others ignore it or the whole logical type.
+    bool check_decimal(const JsonNode& node, const Path& path) {
+        const std::string* logical = node.find_string("logicalType");
+        if (origin_ == Origin::registry || logical == nullptr || *logical != "decimal") return true;
+        for (const std::string_view key : {"precision", "scale"})
+            if (const JsonNode* value = node.find(key); value != nullptr && !int_attribute(node, key))
+                return findings_.reject(path,
+                                        "the \"{}\" of a decimal must be a whole number without quotes; this is {}",
+                                        key, excerpt(*value));
+        return true;
     }
 
     bool read_strings(const JsonNode& node, std::string_view key, const Path& path,
