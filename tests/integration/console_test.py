@@ -209,6 +209,11 @@ class ConsoleTest(unittest.TestCase):
         key = "00 00 00 00 01 00 00 02"  # an integer that begins like the prefix of schema 1
         value = {"format": "schema", "subject": "typed-value", "text": order}
         self.admin.post("record/produce", topic="typed", key={"format": "hex", "text": key}, value=value)
+        self.assertEqual(
+            len(self.admin.search(topic="typed", filter="value.* > 9223372036854775806", filter_kind="fields")), 1
+        )
+        with self.assertRaisesRegex(console_api.RejectedError, "an index"):
+            self.admin.search(topic="typed", filter="value.id[] = 1", filter_kind="fields")
         (record,) = self.admin.search(topic="typed", filter="value.id > 9223372036854775806", filter_kind="fields")
         self.assertEqual((record["key"]["text"], record["value"]["text"]), (key, order))
 

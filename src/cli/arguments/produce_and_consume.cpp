@@ -108,7 +108,7 @@ void add_filter_options(CLI::App& command, Consume& asked) {
     add("--regex", FilterKind::regex, "Like --grep, but with a regular expression");
     add("--where", FilterKind::fields,
         "Compare fields of JSON or of decoded records, headers, or the timestamp: 'value.total >= 10 and "
-        "header.origin = web and timestamp < 2026-01-31'");
+        "value.items[*].sku = tea and header.origin = web and timestamp < 2026-01-31'");
     group->require_option(0, 1);
 }
 

@@ -2,6 +2,7 @@
 #include <array>
 #include <bit>
 #include <compare>
+#include <span>
 #include <vector>
 
 #include <boost/json/monotonic_resource.hpp>
@@ -96,10 +97,13 @@ enum class Operator : std::uint8_t { unequal, at_most, at_least, equal, less, gr
 /// In the order of Operator. Longer ones come first, because they begin like others.
 constexpr std::array<std::string_view, 7> operator_signs{"!=", "<=", ">=", "=", "<", ">", "~"};
 
+/// The name of a member or a header, or the index of an element. `nullopt` is the wildcard, which stands for each.
+using PathStep = std::optional<std::string>;
+
 struct Condition {
     enum class Part : std::uint8_t { key, value, header, timestamp };
     Part part = Part::value;
-    std::vector<std::string> path;  ///< names of members and indexes of elements; or the header's name
+    std::vector<PathStep> path;  ///< one step for a header
     Operator sign = Operator::equal;
     std::string text;
     std::optional<Number> number;  ///< of a text without quotes
@@ -129,12 +133,15 @@ struct Condition {
         return accepts(other ? *other <=> *number : std::partial_ordering::unordered);
     }
 
-    bool holds_for_json(const json::value* actual) const {
-        for (const std::string& step : path) {
+    /// Returns whether the comparison holds for any value that `steps` lead to.
+    bool holds_for_json(const json::value* actual, std::span<const PathStep> steps) const {
+        for (; !steps.empty(); steps = steps.subspan(1)) {
+            const PathStep& step = steps.front();
+            if (!step) return holds_for_any_child(*actual, steps.subspan(1));
             if (const json::array* array = actual->if_array()) {
-                actual = array->if_contains(parse_number<std::size_t>(step).value_or(array->size()));
+                actual = array->if_contains(parse_number<std::size_t>(*step).value_or(array->size()));
             } else {
-                actual = actual->is_object() ? actual->get_object().if_contains(step) : nullptr;
+                actual = actual->is_object() ? actual->get_object().if_contains(*step) : nullptr;
             }
             if (actual == nullptr) return false;
         }
@@ -143,9 +150,17 @@ struct Condition {
         return holds_for_text(json::serialize(*actual));
     }
 
+    bool holds_for_any_child(const json::value& parent, std::span<const PathStep> steps) const {
+        const auto holds = [&](const json::value& child) { return holds_for_json(&child, steps); };
+        if (parent.is_array()) return std::ranges::any_of(parent.get_array(), holds);
+        return parent.is_object() &&
+               std::ranges::any_of(parent.get_object(), [&](const auto& member) { return holds(member.value()); });
+    }
+
     bool holds_for_headers(protocol::HeaderIterator headers) const {
         for (protocol::HeaderView header; headers.next(header);)
-            if (header.key == path.front() && holds_for_text(header.value ? text_of(*header.value) : "null"))
+            if ((!path.front() || header.key == *path.front()) &&
+                holds_for_text(header.value ? text_of(*header.value) : "null"))
                 return true;
         return false;
     }
@@ -168,7 +183,7 @@ class FieldFilter final : public RecordFilter {
             std::optional<json::value>& document = documents[static_cast<std::size_t>(condition.part)];
             json::error_code ignored;  // the result is null then, which has no fields
             if (!document) document.emplace(json::parse(text, ignored, &memory, {.max_depth = 256}));
-            return condition.holds_for_json(&*document);
+            return condition.holds_for_json(&*document, condition.path);
         });
     }
 
@@ -203,7 +218,7 @@ class ConditionParser {
         Condition condition;
         if (take("header.")) {
             condition.part = Condition::Part::header;
-            MOLDAU_TRY(name, word(" !<>=~", "a header's name"));
+            MOLDAU_TRY(name, name_or_wildcard(" !<>=~", "a header's name"));
             condition.path.push_back(std::move(name));
         } else if (take("key")) {
             condition.part = Condition::Part::key;
@@ -215,14 +230,17 @@ class ConditionParser {
         while (condition.part <= Condition::Part::value && (rest_.starts_with('.') || rest_.starts_with('['))) {
             const bool has_bracket = rest_.front() == '[';
             rest_.remove_prefix(1);
-            MOLDAU_TRY(step, word(" !<>=~.[]", "a field's name or an index"));
+            MOLDAU_TRY(step, has_bracket ? subscript() : name_or_wildcard(" !<>=~.[]", "a field's name"));
             condition.path.push_back(std::move(step));
             if (has_bracket && !take("]")) return expected("]");
         }
         const auto* sign = std::ranges::find_if(operator_signs, [this](std::string_view each) { return take(each); });
         if (sign == operator_signs.end()) return expected("one of = != < <= > >= ~");
         condition.sign = static_cast<Operator>(sign - operator_signs.begin());
-        if (condition.sign == Operator::equal) take("=");
+        if (condition.sign == Operator::equal && rest_.starts_with('=')) rest_.remove_prefix(1);
+        // Otherwise `=~a` and `<>1` would compare with the texts "~a" and ">1".
+        if (condition.sign != Operator::like && rest_.find_first_of("=<>~") == 0)
+            return expected("a number or a text after one of = != < <= > >= ~");
         skip_spaces();
         const bool is_quoted = starts_with_quote();
         MOLDAU_TRY(text, word(" ", "a number or a text"));
@@ -247,6 +265,26 @@ class ConditionParser {
         MOLDAU_TRY(time_ms, parse_time_(condition.text));
         condition.number = static_cast<Number>(time_ms);
         return {};
+    }
+
+    /// Rejects the syntax of JSONPath, jq and globs, which would otherwise be a name that no record has.
+    Result<PathStep> name_or_wildcard(std::string_view ends, std::string_view description) {
+        if (!starts_with_quote()) {
+            const std::string_view name = rest_.substr(0, rest_.find_first_of(ends));
+            if (name == "*" && take("*")) return PathStep();
+            if (name.find_first_of("*?()[]{}|,\\\"'") != std::string_view::npos)
+                return expected(fmt::format("{} or *; put a name with such characters in quotes", description));
+        }
+        MOLDAU_TRY(name, word(ends, description));
+        return PathStep(std::move(name));
+    }
+
+    /// Reads the text between brackets.
+    Result<PathStep> subscript() {
+        constexpr std::string_view description = "an index from 0, *, or a name in quotes";
+        const std::string_view text = rest_.substr(0, rest_.find_first_of(" ]"));
+        if (!starts_with_quote() && text != "*" && !parse_number<std::size_t>(text)) return expected(description);
+        return name_or_wildcard(" ]", description);
     }
 
     bool starts_with_quote() const { return rest_.starts_with('"') || rest_.starts_with('\''); }

@@ -47,6 +47,22 @@ TEST(RecordFilter, FieldsCompareNumbersAndTexts) {
     EXPECT_FALSE(selects(FilterKind::fields, "value.a = 1", std::string(100'000, '[')));
 }
 
+TEST(RecordFilter, WildcardMatchesAnyElementMemberOrHeader) {
+    for (const char* text : {"value.tags[*] = a", R"(value.tags[*]["b c"] = true)", "value.* = Köln",
+                             "value.*.*.* = true", "value.tags[*] != a", "header.* = web"})
+        EXPECT_TRUE(selects(FilterKind::fields, text)) << text;
+    for (const char* text : {"value.tags[*] = b", "value.city[*] = Köln", R"(value["*"] = Köln)", "header.* = app"})
+        EXPECT_FALSE(selects(FilterKind::fields, text)) << text;
+}
+
+TEST(RecordFilter, SyntaxOfOtherLanguagesIsRejected) {
+    for (const char* text :
+         {"value.a[-1] = 1", "value.a[] = 1", "value.a[0:2] = 1", "value.a[0,1] = 1", "value.a[?(@.b)] = 1",
+          "value.a[last] = 1", "value..a = 1", "value.** = 1", "value.a* = 1", "value.a.length() = 1",
+          "value.a|length = 1", "header.x-* = 1", "value.a=~b", "value.a<>1"})
+        EXPECT_FALSE(parse_filter(FilterKind::fields, text)) << text;
+}
+
 TEST(RecordFilter, MistakesNameTheirPlace) {
     const auto mistake = [](FilterKind kind, std::string_view text) {
         return parse_filter(kind, text).error().message;
