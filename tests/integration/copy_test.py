@@ -72,6 +72,20 @@ class CopyTest(unittest.TestCase):
         self.assertIn("older than the retention", self.copy("a", "short").stderr)
         self.assertEqual(self.copy("a", "b").stderr, "")
 
+    def test_timestamps_are_read_as_since_reads_them(self):
+        forms = (1_700_000_000, 1_700_000_000_000, 1_700_000_000_000_000, 1_700_000_000.0, "2023-11-14T22:13:20Z")
+        self.write("a", [{"partition": 0, "timestamp": each, "value": "v"} for each in forms])
+        self.write("a", [{"partition": 0, "offset": 7, "timestamp": 1_700_000_000, "value": "copied"}])
+        self.copy("a", "b")
+        times = self.site.run("consume", "b", *ALL, "--format", "%T ").split()
+        self.assertEqual(times, ["1700000000000"] * len(forms) + ["1700000000"])
+
+    def test_where_has_wildcards_and_refuses_other_syntax(self):
+        orders = [json.dumps({"items": [{"sku": "cup"}, {"sku": sku}]}) for sku in ("tea", "jam")]
+        self.site.write("a", orders)
+        self.assertEqual(self.site.run("consume", "a", *ALL, "--where", "value.items[*].sku = tea"), orders[0] + "\n")
+        self.assertIn("an index", self.site.rejects("consume", "a", *ALL, "--where", "value.items[-1].sku = tea"))
+
     def test_lines_as_people_save_them(self):
         self.site.run("produce", "a", "-p", 0, "--json", stdin='\ufeff{"value":"a"}\r\n\r\n \n{ "value" : {"n":1.10} }')
         self.assertEqual(self.site.read("a"), ["a", '{"n":1.10}'])

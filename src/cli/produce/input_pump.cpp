@@ -93,7 +93,7 @@ void InputPump::take(std::string_view line) {
     if (!input_failure_.empty()) return;
     if (!asked_.raw && !check_text(line)) return;
     ++lines_;
-    Result<> parsed = asked_.json ? json_parser_.parse(line, record_) : parser_.parse(line, record_);
+    Result<> parsed = asked_.json ? json_parser_.parse(line, timestamp_, record_) : parser_.parse(line, record_);
     if (parsed && encoder_.is_used()) parsed = encoder_.encode(record_);
     if (!parsed) {
         // Blank lines between records with separators, or behind them.

@@ -8,6 +8,7 @@
 #include <moldau/base/text.h>
 #include <moldau/base/utf8.h>
 
+#include "arguments/times.h"
 #include "input/encoding.h"
 
 namespace moldau::cli {
@@ -45,6 +46,22 @@ Result<std::optional<std::int64_t>> read_line_number(const boost::json::object& 
     return fail(Errc::invalid, fmt::format("\"{}\" must be a whole number, {} or greater", name, least));
 }
 
+/// `line`: the text of the object.
+Result<std::optional<std::int64_t>> read_line_time(const boost::json::object& object, std::string_view line,
+                                                   Timestamp now) {
+    const boost::json::value* found = object.if_contains("timestamp");
+    if (found == nullptr || found->is_null()) return std::nullopt;
+    // A line with an offset comes from `consume --json`. Its copy must keep any timestamp, also an unlikely one.
+    if (found->is_int64() && (found->get_int64() == -1 || object.contains("offset")))
+        return read_line_number(object, "timestamp", -1, std::numeric_limits<std::int64_t>::max());
+    Result<Moment> moment =
+        parse_moment(found->is_string() ? std::string_view(found->get_string()) : written_member(line, "timestamp"));
+    if (!moment) return std::unexpected(std::move(moment).error().within(R"("timestamp")"));
+    const std::int64_t ms = moment->is_before_now ? now.value() - moment->ms : moment->ms;
+    if (ms < 0) return fail(Errc::invalid, R"("timestamp" is before 1970)");
+    return ms;
+}
+
 boost::json::parse_options deep_json() {
     boost::json::parse_options options;
     options.max_depth = 256;
@@ -55,7 +72,7 @@ boost::json::parse_options deep_json() {
 
 JsonLineParser::JsonLineParser(const Produce& format) : format_(format), parser_({}, deep_json()) {}
 
-Result<> JsonLineParser::parse(std::string_view line, LineRecord& record) {
+Result<> JsonLineParser::parse(std::string_view line, Timestamp now, LineRecord& record) {
     if (line.starts_with(utf8_mark)) line.remove_prefix(utf8_mark.size());
     line_.reset();
     parser_.reset();
@@ -76,7 +93,7 @@ Result<> JsonLineParser::parse(std::string_view line, LineRecord& record) {
     MOLDAU_TRY(key, read_part(object, "key", line));
     MOLDAU_TRY(value, read_part(object, "value", line));
     MOLDAU_TRY(partition, read_line_number(object, "partition", 0, std::numeric_limits<std::int32_t>::max()));
-    MOLDAU_TRY(timestamp, read_line_number(object, "timestamp", -1, std::numeric_limits<std::int64_t>::max()));
+    MOLDAU_TRY(timestamp, read_line_time(object, line, now));
     record.key = key;
     record.value = value;
     record.partition = format_.repartitions ? std::nullopt : partition;

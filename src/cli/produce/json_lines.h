@@ -6,6 +6,8 @@
 #include <boost/json/monotonic_resource.hpp>
 #include <boost/json/parser.hpp>
 
+#include <moldau/base/ids.h>
+
 #include "produce/lines.h"
 
 namespace moldau::cli {
@@ -16,7 +18,8 @@ class JsonLineParser {
     explicit JsonLineParser(const Produce& format);
 
     /// The record borrows from the line and from the parser, until the next call. Errc::invalid names the member.
-    Result<> parse(std::string_view line, LineRecord& record);
+    /// `now` is the end of a timestamp that is a span, such as "2h".
+    Result<> parse(std::string_view line, Timestamp now, LineRecord& record);
 
  private:
     using Part = std::optional<ByteView>;
