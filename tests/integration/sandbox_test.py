@@ -37,6 +37,14 @@ class Command(SandboxCase):
         self.assertEqual((partitions["invoices"], partitions["orders"]), (2, 6))
         self.assertEqual(self.directories(), [])
 
+    def test_only_a_topic_with_its_own_retention_deletes_old_records(self):
+        script = """
+            moldau topic create own --config retention.ms=1000 >/dev/null
+            for topic in plain own; do echo '{"value":"tea","timestamp":1000}' | moldau produce $topic --json; done
+            while [ -n "$(moldau consume own --from-beginning --exit-at-end)" ]; do sleep 0.1; done
+            moldau consume plain --from-beginning --exit-at-end"""
+        self.assertEqual(self.run_script(script, "--topic", "plain").stdout, "tea\n")
+
     def test_exit_code_is_the_commands(self):
         for words, code in ((["sh", "-c", "exit 42"], 42), (["sh", "-c", "kill $$"], 143), (["no-such-program"], 127)):
             self.assertEqual(self.moldau("sandbox", "--", *words, check=False).returncode, code, words)

@@ -23,6 +23,7 @@ constexpr std::pair<const char*, const char*> short_delays[] = {
     {"log.cleaner.backoff.ms", "1000"},
     {"log.initial.task.delay.ms", "0"},
     {"log.retention.check.interval.ms", "1000"},
+    {"log.retention.hours", "-1"},
     {"transaction.abort.timed.out.transaction.cleanup.interval.ms", "1000"},
 };
 
