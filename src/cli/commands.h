@@ -31,6 +31,11 @@ struct Context {
         // A reader that is gone has no use for what is left; of any other failure run() tells.
         (void)world.terminal.write_output(bytes_of(text));
     }
+    /// Prints a file that a command reads again. Only a terminal gets its control characters as escapes.
+    void print_file(std::string_view text) const {
+        if (world.terminal.output_is_terminal()) return print(text);
+        (void)world.terminal.write_data(bytes_of(text));
+    }
     template <class... Args>
     void note(fmt::format_string<Args...> format, Args&&... args) const {
         world.terminal.write_error(visible(fmt::format(format, std::forward<Args>(args)...)) + "\n");

@@ -9,6 +9,8 @@
 #include <moldau/posix/transport.h>
 #include <moldau/runtime/async.h>
 
+#include "output/escapes.h"
+
 namespace moldau::cli {
 
 namespace {
@@ -18,12 +20,18 @@ class PosixTerminal final : public Terminal {
     Result<std::size_t> read_input(MutableBytes into) override { return console_.read_input(into); }
     void end_input() override { console_.end_input(); }
     Result<> write_output(ByteView bytes) override {
+        const std::string text = without_controls(moldau::text_of(bytes));
+        return write_data(bytes_of(text));
+    }
+    Result<> write_data(ByteView bytes) override {
         Result<> written = console_.write_output(bytes);
         if (!written && written.error().code != Errc::closed) output_failure_ = written.error();
         return written;
     }
+    Result<> wait_until_output_is_read() override { return console_.wait_until_output_is_read(); }
     const std::optional<Error>& output_failure() const override { return output_failure_; }
-    void write_error(std::string_view text) override { console_.write_error(text); }
+    void write_error(std::string_view text) override { console_.write_error(without_controls(text)); }
+    void write_status(std::string_view text) override { console_.write_error("\r\x1b[K" + without_controls(text)); }
     bool input_is_terminal() const override { return console_.input_is_terminal(); }
     bool output_is_terminal() const override { return console_.output_is_terminal(); }
     bool error_is_terminal() const override { return console_.error_is_terminal(); }

@@ -1,9 +1,12 @@
+#include <algorithm>
 #include <cerrno>
 #include <csignal>
 #include <ctime>
 #include <fcntl.h>
 #include <poll.h>
 #include <sys/eventfd.h>
+#include <sys/ioctl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <moldau/base/assert.h>
@@ -109,6 +112,30 @@ Result<> Console::write_output(ByteView bytes) {
         }
     }
     return {};
+}
+
+Result<> Console::wait_until_output_is_read() {
+    constexpr long max_pause_ns = 20'000'000;
+    constexpr long interrupt_timeout_ns = 2'000'000'000;
+    struct stat status{};
+    if (::fstat(STDOUT_FILENO, &status) != 0 || (!S_ISFIFO(status.st_mode) && !S_ISSOCK(status.st_mode))) return {};
+    const bool is_socket = S_ISSOCK(status.st_mode);
+    long interrupted_ns = 0;
+    // No event reports that a pipe has become empty.
+    for (long pause_ns = 0; interrupted_ns < interrupt_timeout_ns;
+         pause_ns = std::min(pause_ns + pause_ns / 2 + 20'000, max_pause_ns)) {
+        pollfd end{STDOUT_FILENO, 0, 0};
+        const timespec pause{0, pause_ns};
+        ::ppoll(&end, 1, &pause, nullptr);
+        int unread = 0;
+        if (::ioctl(STDOUT_FILENO, is_socket ? TIOCOUTQ : FIONREAD, &unread) != 0) return {};
+        // A socket that is closed drops its unread bytes, and reports that as an error.
+        if (is_socket && ::poll(&end, 1, 0) > 0 && (end.revents & POLLERR) != 0) break;
+        if (unread == 0) return {};
+        if (end.revents != 0 && !is_socket) break;
+        if (first_signal_ns != 0) interrupted_ns += pause_ns;
+    }
+    return fail(Errc::closed, "nobody reads standard output any more");
 }
 
 void Console::write_error(std::string_view text) {

@@ -161,7 +161,25 @@ class CommandLine(unittest.TestCase):
                     self.assertEqual((consumer.wait(timeout=processes.DEADLINE_S), consumer.stderr.read()), (0, ""))
                     consumer.stderr.close()
             [described] = json.loads(cli(under_test, "group", "describe", "g", "-o", "json").stdout)
-            self.assertEqual([(each["committed_offset"], each.get("member")) for each in described["partitions"]], [(1, None)])
+            self.assertEqual([(each["committed_offset"], each.get("member")) for each in described["partitions"]], [(0, None)])
+
+    def test_names_send_no_escape_sequences(self):
+        name = "a\x1b]0;title\x07\x9b2J\rb\nc"
+        with broker() as under_test:
+            create_topic(under_test, "t")
+            cli(under_test, "produce", "t", stdin="\x1b[1m\n")
+            self.assertEqual(cli(under_test, "consume", "t", "--group", name, "--from-beginning", "-e").stdout, "\x1b[1m\n")
+            reset = ("group", "reset-offsets", name, "--all-topics", "--to-earliest")
+            for command in (("group", "list"), ("group", "list", "-o", "json"), ("group", "describe", name),
+                            ("group", "describe", name + "?"), reset):
+                with self.subTest(command):
+                    done = cli(under_test, *command)
+                    self.assertIn("title", done.stdout + done.stderr)
+                    self.assertNotRegex(done.stdout + done.stderr, "[\x1b\x07\x9b]")
+            self.assertEqual(len(cli(under_test, "group", "list").stdout.splitlines()), 2)
+            self.assertIn(name, json.loads(cli(under_test, "group", "list", "-o", "json").stdout)[0].values())
+            exported = cli(under_test, "group", "reset-offsets", "--all-groups", "--all-topics", "--to-current", "--export")
+            self.assertIn("\x1b]0;title", exported.stdout)
 
     def test_produce_ends_soon_where_its_topic_is_deleted(self):
         with broker() as under_test:

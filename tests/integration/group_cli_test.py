@@ -45,10 +45,10 @@ def fill(under_test, topic, partitions, records_each):
              stdin="".join(f"{partition}:{i}\n" for i in range(records_each)).encode())
 
 
-def consumer(under_test, group, topic, *more):
+def consumer(under_test, group, topic, *more, output=subprocess.PIPE):
     """moldau consume as a member of the group."""
     return subprocess.Popen([binary(), "consume", topic, "--group", group, "--from-beginning", *more, "--bootstrap",
-                             under_test.address], stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+                             under_test.address], stdout=output, stderr=subprocess.PIPE, text=True)
 
 
 def interrupted(process):
@@ -210,7 +210,8 @@ class GroupCommandLine(unittest.TestCase):
     def test_consume_shares_a_topic_with_members_of_other_clients(self):
         with broker(**AT_ONCE) as under_test:
             fill(under_test, "t", partitions=4, records_each=10)
-            ours = consumer(under_test, "readers", "t")
+            output = self.enterContext(tempfile.TemporaryFile("w+"))  # Records in an unread pipe are not committed.
+            ours = consumer(under_test, "readers", "t", output=output)
             wait_until(lambda: cli(under_test, "group", "list", "--state", "stable").stdout.count("readers") == 1 and
                        len(described(under_test, "readers", "--members", "--verbose")["members"][0]["partitions"]) == 4,
                        "a member with all partitions")
@@ -230,9 +231,10 @@ class GroupCommandLine(unittest.TestCase):
             kcat(under_test, "-P", "-t", "t", "-p", "0", stdin=b"last\n")
             wait_until(lambda: [row["lag"] for row in described(under_test, "readers")["partitions"]] == [0] * 4,
                        "no lag")
-            read, complaints = interrupted(ours)
+            _, complaints = interrupted(ours)
             self.assertEqual((ours.returncode, complaints), (0, ""))
-            lines = read.split()
+            output.seek(0)
+            lines = output.read().split()
             self.assertEqual(lines[-1], "last")
             self.assertEqual(len([line for line in lines if not line.endswith("more")]), 41)
             self.assertEqual(len(lines), len(set(lines)), "each once")

@@ -20,6 +20,7 @@
 namespace moldau::cli {
 
 /// Standard input, output and error. Thread-safe between the three; each is used by one thread at a time.
+/// Clients choose the names of groups, users and the like, so all writes but write_data() escape control characters.
 class Terminal {
  public:
     virtual ~Terminal() = default;
@@ -30,9 +31,15 @@ class Terminal {
     virtual void end_input() = 0;
     /// Writes all. Errc::closed when the reader is gone.
     virtual Result<> write_output(ByteView bytes) = 0;
+    /// Writes the exact bytes of records, or of a file that a command reads again. Fails as write_output() does.
+    virtual Result<> write_data(ByteView bytes) = 0;
+    /// Waits until the reader has taken all output out of the pipe. Errc::closed if it has left some for good.
+    virtual Result<> wait_until_output_is_read() = 0;
     /// Why some of the output could not be written; nothing where it could, or the reader was gone.
     virtual const std::optional<Error>& output_failure() const = 0;
     virtual void write_error(std::string_view text) = 0;
+    /// Replaces the last line of standard error. Requires: that is a terminal.
+    virtual void write_status(std::string_view text) = 0;
     virtual bool input_is_terminal() const = 0;
     virtual bool output_is_terminal() const = 0;
     virtual bool error_is_terminal() const = 0;

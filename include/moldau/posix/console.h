@@ -27,6 +27,9 @@ class Console {
     Result<std::size_t> read_input(MutableBytes into);
     /// Writes all, waiting where the reader is slow. Errc::closed when the reader is gone.
     Result<> write_output(ByteView bytes);
+    /// Waits until the reader of a pipe or a socket has taken all output; returns at once for other files. Errc::closed
+    /// if the reader is gone without it, or has not taken it soon after a signal that somebody listens for.
+    Result<> wait_until_output_is_read();
     void write_error(std::string_view text);
 
     bool input_is_terminal() const;

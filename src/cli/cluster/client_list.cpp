@@ -17,7 +17,7 @@ std::string few_topics_text(const std::set<std::string>& topics) {
 std::string clients_table(const std::vector<ConnectedClient>& clients) {
     const auto text = [](std::string each) {
         std::ranges::replace(each, '\n', ' ');
-        return each.empty() ? "-" : visible(each);
+        return each.empty() ? "-" : each;
     };
     const auto rate = [](std::int64_t bytes) { return bytes == 0 ? "-" : size_text(bytes) + "/s"; };
     Table table({{"USER"},

@@ -96,7 +96,11 @@ Outcome<> open_decoder(const Context& context, const Consume& asked, std::option
 void on_end(const Context& context, Printer& printer, const std::function<void()>& end) {
     printer.on_idle(end);
     context.world.on_interrupt(end);
-    context.world.on_output_closed(end);
+    if (!end) return context.world.on_output_closed({});
+    context.world.on_output_closed([&printer, end] {
+        printer.on_output_closed();
+        end();
+    });
 }
 
 /// A consumer needs a session of its own, because its requests wait at the brokers.

@@ -168,7 +168,9 @@ Task<Outcome<>> GroupReader::commit() {
     PartitionOffsets offsets;
     // A partition of which nothing has come has a place, too: what comes while nobody reads must be read later.
     Offsets positions = starts_;
-    for (const auto& [index, offset] : printer_.positions()) positions[index] = offset;
+    // Once the output is closed, the programs behind it may have dropped even the records that they took.
+    for (const auto& [index, offset] : printer_.is_output_closed() ? committed_ : printer_.positions())
+        positions[index] = offset;
     for (const auto& [index, offset] : positions) {
         const auto before = committed_.find(index);
         if (before == committed_.end() || before->second != offset) offsets[{asked_.topic, index}] = offset;

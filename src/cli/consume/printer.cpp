@@ -20,6 +20,17 @@ Failure end_of(const Result<>& written) {
     return failure;
 }
 
+/// Succeeds only if the reader has taken all records. A reader such as `head` empties the pipe at once, and then drops
+/// most of it. So the last record is written by itself: a reader that returns for it has used the others.
+Result<> hand_over(Terminal& terminal, ByteView records, std::size_t last_record_at) {
+    for (const ByteView part : {records.first(last_record_at), records.subspan(last_record_at)}) {
+        if (part.empty()) continue;
+        MOLDAU_CHECK(terminal.write_data(part));
+        MOLDAU_CHECK(terminal.wait_until_output_is_read());
+    }
+    return {};
+}
+
 }  // namespace
 
 Task<Outcome<>> Printer::run(Consumer& consumer, const RecordSource* source) {
@@ -127,6 +138,7 @@ Result<> Printer::print_selected(PrintedRecord& printed, protocol::BatchIterator
         return {};
     }
     ++count_;
+    last_record_at_ = buffer_.size();
     if (!asked_.tool_formatter) {
         format_.print(printed, buffer_);
         return {};
@@ -169,8 +181,12 @@ Result<Offset> Printer::print(const FetchedPartition& part, const Filter& filter
 Task<Result<>> Printer::write() {
     Terminal& terminal = world_.terminal;
     const ByteView bytes = bytes_of(buffer_);
-    Result<> written = co_await runtime::run_blocking(world_.disk, world_.shard,
-                                                      [&terminal, bytes] { return terminal.write_output(bytes); });
+    const std::size_t last_record_at = std::exchange(last_record_at_, 0);
+    const bool commits = !asked_.share_group.empty() || (!asked_.group.empty() && asked_.commits);
+    Result<> written = co_await runtime::run_blocking(world_.disk, world_.shard, [&] {
+        return commits ? hand_over(terminal, bytes, last_record_at) : terminal.write_data(bytes);
+    });
+    if (!written && written.error().code == Errc::closed) is_output_closed_ = true;
     progress_.add(count_ - reported_, static_cast<std::int64_t>(buffer_.size()));
     reported_ = count_;
     buffer_.clear();

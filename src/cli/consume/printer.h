@@ -50,6 +50,10 @@ class Printer {
 
     bool is_full() const { return asked_.max_count && count_ >= *asked_.max_count; }
 
+    /// Records that nobody reads the output any more. That does not count once all wanted records were taken.
+    void on_output_closed() { is_output_closed_ = is_output_closed_ || !is_full(); }
+    bool is_output_closed() const { return is_output_closed_; }
+
     /// The offsets behind what was written of each partition since they were cleared.
     const std::map<std::int32_t, Offset>& positions() const { return positions_; }
     void clear_positions() { positions_.clear(); }
@@ -66,7 +70,8 @@ class Printer {
     Result<> print_selected(PrintedRecord& printed, protocol::BatchIterator& batches);
     /// Into the buffer; gives the offset behind.
     Result<Offset> print(const FetchedPartition& part, const Filter& filter);
-    /// On the I/O pool, so that a slow reader does not keep the next fetch from coming.
+    /// On the I/O pool, so that a slow reader does not keep the next fetch from coming. In a group it also waits until
+    /// the reader has taken the records, because they are committed next.
     runtime::Task<Result<>> write();
     void restart_idle_timer();
 
@@ -78,9 +83,11 @@ class Printer {
     const RecordSource* source_ = &own_source_;  ///< of the part that is being printed
     bool is_printing_ = false;
     bool has_explained_mismatch_ = false;
+    bool is_output_closed_ = false;
     runtime::Signal printed_{world_.shard};
     RecordsReader reader_;
     std::string buffer_;
+    std::size_t last_record_at_ = 0;  ///< in the buffer
     std::map<std::int32_t, Offset> positions_;
     std::int64_t count_ = 0;
     std::int64_t reported_ = 0;

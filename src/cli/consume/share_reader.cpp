@@ -21,6 +21,8 @@ constexpr std::int32_t final_epoch = -1;
 constexpr std::int8_t accept_type = 1;
 constexpr std::int8_t record_limit_mode = 1;
 constexpr runtime::Duration share_retry_pause = std::chrono::milliseconds(100);
+/// Far below the 30 s for which records are locked by default.
+constexpr runtime::Duration quick_print_time = std::chrono::seconds(1);
 /// How long the command waits for a broker that hangs once it is stopped.
 constexpr runtime::Duration share_stop_timeout = std::chrono::seconds(10);
 
@@ -136,8 +138,9 @@ Task<Outcome<>> ShareReader::find_leaders() {
 
 Task<Outcome<bool>> ShareReader::fetch(NodeId node, Leader& leader, std::int32_t max_wait_ms) {
     const std::int64_t wanted = asked_.max_count ? *asked_.max_count - printer_.count() : INT64_MAX;
-    const auto max_records = static_cast<std::int32_t>(std::min<std::int64_t>(wanted, share_fetch_records));
+    const auto max_records = static_cast<std::int32_t>(std::min<std::int64_t>(wanted, window_));
     // With --max-count it takes no more than it prints, because each delivery counts towards the limit.
+    const bool is_exact = asked_.max_count || window_ < share_fetch_records;
     protocol::ShareFetchRequest request{.group_id = Text::borrow(asked_.share_group),
                                         .member_id = Text::borrow(member_id_),
                                         .share_session_epoch = leader.epoch,
@@ -146,7 +149,7 @@ Task<Outcome<bool>> ShareReader::fetch(NodeId node, Leader& leader, std::int32_t
                                         .max_bytes = share_fetch_bytes,
                                         .max_records = max_records,
                                         .batch_size = max_records,
-                                        .share_acquire_mode = asked_.max_count ? record_limit_mode : std::int8_t{0}};
+                                        .share_acquire_mode = is_exact ? record_limit_mode : std::int8_t{0}};
     if (leader.epoch == 0) {
         request.topics.push_back({topic_id_});
         for (const std::int32_t index : leader.partitions)
@@ -158,6 +161,7 @@ Task<Outcome<bool>> ShareReader::fetch(NodeId node, Leader& leader, std::int32_t
             failure_of(answer->error_code, fmt::format("the share session at broker {}", node), answer->error_message));
     leader.epoch = epoch_after(leader.epoch);
 
+    const runtime::TimePoint acquired_at = shard_.now();
     Outcome<> outcome;
     protocol::ShareAcknowledgeRequest accepts;
     auto& accepted = accepts.topics.emplace_back(topic_id_).partitions;
@@ -188,6 +192,7 @@ Task<Outcome<bool>> ShareReader::fetch(NodeId node, Leader& leader, std::int32_t
     }
     const bool has_records = !accepted.empty();
     if (has_records) {
+        window_ = shard_.now() - acquired_at < quick_print_time ? std::min(window_ * 2, share_fetch_records) : 1;
         if (const Outcome<> stored = co_await acknowledge(node, leader, std::move(accepts)); !stored) {
             notify_(
                 fmt::format("the last records that were printed may be delivered again: {}", stored.error().message));

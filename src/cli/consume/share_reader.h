@@ -1,6 +1,6 @@
 #pragma once
 // Reads a topic as a member of a share group: acquires records from one leader after the other, prints them, and
-// accepts them once they are written. Owned by the consume command; on its shard.
+// accepts them once the output's reader has taken them. Owned by the consume command; on its shard.
 
 #include <map>
 #include <set>
@@ -56,6 +56,9 @@ class ShareReader {
     TopicId topic_id_;
     std::set<std::int32_t> assigned_;
     std::map<NodeId, Leader> leaders_;
+    /// The records that a fetch asks for. It grows only while the output is read quickly, because the locks of a
+    /// slow reader's records would expire in the pipe.
+    std::int32_t window_ = 1;
     bool needs_leaders_ = false;
     bool is_stopping_ = false;
     runtime::Signal stopping_;

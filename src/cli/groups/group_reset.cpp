@@ -196,7 +196,8 @@ void print_plans(const Context& context, const GroupReset& asked, const std::vec
         }
     }
     if (!is_one) json.end_array();
-    context.print(context.json() && !asked.export_csv ? json.take() + "\n" : text);
+    if (asked.export_csv) return context.print_file(text);
+    context.print(context.json() ? json.take() + "\n" : text);
 }
 
 }  // namespace

@@ -122,7 +122,7 @@ void DumpWriter::finish() {
 void DumpWriter::flush() {
     const std::string out = is_json_ ? json_.take() : std::exchange(text_, {});
     // run() tells of a failure of the device.
-    if (!out.empty() && is_read_) is_read_ = terminal_.write_output(bytes_of(out)).has_value();
+    if (!out.empty() && is_read_) is_read_ = terminal_.write_data(bytes_of(out)).has_value();
 }
 
 }  // namespace moldau::cli

@@ -13,7 +13,7 @@ namespace {
 MoveTask show_balancer(const Context& context) {
     CLI_CO_TRY(status, co_await fetch_balancer_status(context.session));
     Table table({{"TIME"}, {"ACTION"}});
-    for (const auto& [time, text] : status.actions) table.add({utc(time), visible(text)});
+    for (const auto& [time, text] : status.actions) table.add({utc(time), text});
     std::string text = fmt::format("State:   {}\n", status.state);
     if (!status.reason.empty()) text += fmt::format("Reason:  {}\n", visible(status.reason));
     text += fmt::format("Broker:  {}\n{}", status.broker, table.empty() ? "" : "\n" + table.text());

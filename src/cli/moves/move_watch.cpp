@@ -29,7 +29,7 @@ class MoveWatch {
     }
     ~MoveWatch() {
         context_.world.on_interrupt({});
-        if (has_open_line_) context_.world.terminal.write_error("\r\x1b[K");
+        if (has_open_line_) context_.world.terminal.write_status("");
     }
     MoveWatch(const MoveWatch&) = delete;
     MoveWatch& operator=(const MoveWatch&) = delete;
@@ -70,7 +70,7 @@ class MoveWatch {
     void show(const MoveProgress& progress) {
         Terminal& terminal = context_.world.terminal;
         if (terminal.error_is_terminal()) {
-            terminal.write_error("\r\x1b[K" + progress_text(progress));
+            terminal.write_status(progress_text(progress));
             has_open_line_ = true;
         } else if (shard_.now() - shown_at_ >= log_interval) {
             context_.note("{}", progress_text(progress));

@@ -46,9 +46,7 @@ void Progress::arm() {
 }
 
 void Progress::show(bool last) {
-    // Goes back to the line's beginning and clears it.
-    terminal_.write_error(
-        fmt::format("\r\x1b[K{}{}", summary_line(verb_, records_, bytes_, shard_.now() - began_), last ? "\n" : ""));
+    terminal_.write_status(summary_line(verb_, records_, bytes_, shard_.now() - began_) + (last ? "\n" : ""));
 }
 
 void Progress::finish() {

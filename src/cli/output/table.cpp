@@ -4,6 +4,8 @@
 
 #include <moldau/base/assert.h>
 
+#include "output/escapes.h"
+
 namespace moldau::cli {
 
 namespace {
@@ -18,6 +20,7 @@ std::size_t width_of(const std::string& text) {
 
 void Table::add(std::vector<std::string> cells) {
     MOLDAU_ASSERT(cells.size() == columns_.size());
+    for (std::string& cell : cells) cell = on_one_line(cell);
     rows_.push_back(std::move(cells));
 }
 

@@ -17,7 +17,7 @@ class Table {
  public:
     explicit Table(std::vector<Column> columns) : columns_(std::move(columns)) {}
 
-    /// Requires: as many cells as there are columns.
+    /// Escapes control characters. Requires: as many cells as there are columns.
     void add(std::vector<std::string> cells);
     bool empty() const { return rows_.empty(); }
 

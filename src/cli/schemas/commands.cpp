@@ -39,8 +39,8 @@ class SchemaCommands {
             std::vector<std::string> references;
             for (const SchemaReference& reference : each.schema.references)
                 references.push_back(fmt::format("{}:{}", reference.subject, reference.version));
-            table.add({visible(each.subject), std::to_string(each.version), std::to_string(each.id),
-                       std::string(format_name(each.schema.format)), visible(joined(references))});
+            table.add({each.subject, std::to_string(each.version), std::to_string(each.id),
+                       std::string(format_name(each.schema.format)), joined(references)});
             write_version(each, false, json_);
         }
         json_.end_array();
@@ -54,7 +54,12 @@ class SchemaCommands {
                    asked.id ? registry_.get(*asked.id, asked.subject) : registry_.get(asked.subject, asked.version));
         write_version(found, true, json_);
         const std::string& text = found.schema.text;
-        print((terminal_.output_is_terminal() ? visible(text) : text) + (text.ends_with('\n') ? "" : "\n"));
+        const std::string file = text + (text.ends_with('\n') ? "" : "\n");
+        if (is_json_ || terminal_.output_is_terminal()) {
+            print(file);
+        } else {
+            (void)terminal_.write_data(bytes_of(file));
+        }
         return {};
     }
 

@@ -35,8 +35,11 @@ class FakeTerminal final : public Terminal {
         output += text_of(bytes);
         return {};
     }
+    Result<> write_data(ByteView bytes) override { return write_output(bytes); }
+    Result<> wait_until_output_is_read() override { return {}; }
     const std::optional<Error>& output_failure() const override { return output_failure_; }
     void write_error(std::string_view text) override { error += text; }
+    void write_status(std::string_view text) override { error += text; }
     bool input_is_terminal() const override { return false; }
     bool output_is_terminal() const override { return false; }
     bool error_is_terminal() const override { return false; }

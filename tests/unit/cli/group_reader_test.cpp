@@ -249,11 +249,11 @@ TEST_F(GroupReaderTest, CommitsAndLeavesWhenItIsInterrupted) {
     EXPECT_EQ(happened, "join m-1;commit 0:6;leave m-1;");
 }
 
-TEST_F(GroupReaderTest, CommitsAndLeavesWhenNobodyReadsItsOutputAnyMore) {
+TEST_F(GroupReaderTest, CommitsOnlyItsStartWhenNobodyReadsItsOutputAnyMore) {
     on_heartbeat = [this] { terminal.on_output_closed(); };
     EXPECT_EQ(execute(asked), ExitCode::ok);
     EXPECT_EQ(terminal.output, "0:0 0:1 0:2 0:3 0:4 0:5 ");
-    EXPECT_EQ(happened, "join m-1;commit 0:6;leave m-1;");
+    EXPECT_EQ(happened, "join m-1;commit 0:0;leave m-1;");
     EXPECT_EQ(terminal.error, "");
 }
 
