@@ -10,6 +10,7 @@
 #include <moldau/api/security.h>
 #include <moldau/base/log.h>
 #include <moldau/base/plural.h>
+#include <moldau/base/redaction.h>
 #include <moldau/config/config_def.h>
 #include <moldau/metadata/tiered_topics.h>
 #include <moldau/metadata/topic_name.h>
@@ -77,7 +78,7 @@ std::string value_of(std::int8_t resource_type, const protocol::Text& key, const
     const auto type = static_cast<metadata::ResourceType>(resource_type);
     const metadata::ConfigDef* def = metadata::find_config(type, key);
     // A plugin's setting may be a secret.
-    return fmt::format("{}={}{}", key, def == nullptr || def->sensitive() ? "(hidden)" : value->view(),
+    return fmt::format("{}={}{}", key, def == nullptr || def->sensitive() ? "(hidden)" : redacted(value->view()),
                        metadata::has_no_dynamic_effect(type, key) ? " (no effect)" : "");
 }
 

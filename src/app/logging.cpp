@@ -12,6 +12,7 @@
 #include <spdlog/spdlog.h>
 
 #include <moldau/base/log.h>
+#include <moldau/base/redaction.h>
 #include <moldau/base/utf8.h>
 #include <moldau/posix/log_output.h>
 #include <moldau/base/json.h>
@@ -85,8 +86,9 @@ void set_up_logging(bool verbose, LogFormat format) {
 }
 
 void tell(std::string_view line, log::Level level) {
-    if (const auto logger = spdlog::get(json_logger_name)) return write_to(*logger, level, line);
-    (void)posix::write_line(STDERR_FILENO, std::string(line) + '\n');
+    const std::string shown = redacted(line);
+    if (const auto logger = spdlog::get(json_logger_name)) return write_to(*logger, level, shown);
+    (void)posix::write_line(STDERR_FILENO, shown + '\n');
 }
 
 void announce_like_kafka(NodeId node) {

@@ -4,6 +4,7 @@
 
 #include <moldau/base/log.h>
 #include <moldau/base/log_level.h>
+#include <moldau/base/redaction.h>
 
 namespace moldau::log {
 namespace {
@@ -65,7 +66,7 @@ bool enabled(Level level) {
 }
 
 void write(Level level, std::string_view line) {
-    if (enabled(level)) state().sink(level, escaped(line));
+    if (enabled(level)) state().sink(level, escaped(redacted(line)));
 }
 
 }  // namespace moldau::log

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <moldau/base/properties.h>
+#include <moldau/base/text.h>
 
 namespace moldau {
 namespace {
@@ -34,16 +35,42 @@ std::optional<char16_t> unicode_escape(std::u16string_view digits) {
     return static_cast<char16_t>(code);
 }
 
+/// Returns whether a logical line holds only base64 or a boundary of PEM. `is_in_pem`: a block of PEM is open.
+bool is_pem_text(std::string_view line, bool is_in_pem) {
+    constexpr std::size_t min_line_size = 40;  // PEM has 64
+    if (line.starts_with("-----BEGIN ")) return true;
+    const std::string_view body = trimmed(line.substr(0, line.find("-----END ")));
+    // A backslash belongs to "\n". Padding stands only at the end, so that no line with a value matches.
+    const std::size_t padding = std::min(body.find('='), body.size());
+    if (!is_plain_name(body.substr(0, padding), "+/\\ ") || !trimmed(body.substr(padding), "=\\n ").empty() ||
+        body.ends_with("=n"))
+        return false;
+    return is_in_pem || line.contains("-----END ") || std::min(body.find(' '), padding) >= min_line_size;
+}
+
 class Parser {
  public:
     explicit Parser(std::u16string_view text) : rest_(text) {}
 
     Result<Properties> parse() && {
         Properties result;
+        bool is_in_pem = false;
+        std::string pasted_key;  // stands for the PEM lines that were read last
         while (next_logical_line()) {
             if (line_.contains(u'\0'))
                 return fail(Errc::invalid,
                             fmt::format("line {} has a zero byte: the file is damaged, or is no text", number_));
+            const std::string line = to_utf8(line_);
+            const bool is_pem = is_pem_text(line, is_in_pem);
+            is_in_pem = (is_pem || line.contains("-----BEGIN ")) && !line.contains("-----END ");
+            // Java takes each line of a pasted key for a name, and the names of unknown settings are shown.
+            if (is_pem) {
+                if (pasted_key.empty())
+                    pasted_key = fmt::format("<line {}: a pasted key, whose lines must end with a backslash>", number_);
+                result.try_emplace(pasted_key);
+                continue;
+            }
+            pasted_key.clear();
             const std::size_t end = key_end();
             MOLDAU_TRY(key, unescaped(std::u16string_view(line_).substr(0, end)));
             MOLDAU_TRY(value, unescaped(std::u16string_view(line_).substr(value_begin(end))));
@@ -135,8 +162,7 @@ class Parser {
                     const auto character = unicode_escape(text.substr(at + 1));
                     if (!character)
                         return fail(Errc::invalid,
-                                    fmt::format("line {} has a \\u that four hexadecimal digits must follow: {}",
-                                                number_, to_utf8(text)));
+                                    fmt::format("line {} has a \\u that four hexadecimal digits must follow", number_));
                     result += *character;
                     at += 4;
                     break;

@@ -1,6 +1,7 @@
 #include <cstdlib>
 #include <future>
 
+#include <moldau/base/redaction.h>
 #include <moldau/cli/posix_environment.h>
 #include <moldau/posix/console.h>
 #include <moldau/posix/disk.h>
@@ -30,7 +31,7 @@ class PosixTerminal final : public Terminal {
     }
     Result<> wait_until_output_is_read() override { return console_.wait_until_output_is_read(); }
     const std::optional<Error>& output_failure() const override { return output_failure_; }
-    void write_error(std::string_view text) override { console_.write_error(without_controls(text)); }
+    void write_error(std::string_view text) override { console_.write_error(without_controls(redacted(text))); }
     void write_status(std::string_view text) override { console_.write_error("\r\x1b[K" + without_controls(text)); }
     bool input_is_terminal() const override { return console_.input_is_terminal(); }
     bool output_is_terminal() const override { return console_.output_is_terminal(); }

@@ -1,3 +1,4 @@
+#include <moldau/base/redaction.h>
 #include <moldau/security/host.h>
 
 #include "curl_library.h"
@@ -26,7 +27,7 @@ Result<HttpResponse> exchange_with_curl(const HttpRequest& request) {
     if (!request.authorization.empty()) call.headers["Authorization"] = request.authorization;
     if (!request.json.empty()) call.headers["Content-Type"] = "application/json";
     Result<HttpResponse> response = client(call);
-    if (!response) return std::unexpected(std::move(response).error().within(request.url));
+    if (!response) return std::unexpected(std::move(response).error().within(redacted(request.url)));
     return response;
 }
 
@@ -35,7 +36,8 @@ Result<std::string> fetch_with_curl(const HttpRequest& request) {
     const long status = response.status;
     if (status >= 200 && status < 300) return std::move(response.body);
     const bool is_denial = status == 400 || status == 401 || status == 403;
-    return fail(is_denial ? Errc::invalid : Errc::io, fmt::format("{} responds with status {}", request.url, status));
+    return fail(is_denial ? Errc::invalid : Errc::io,
+                fmt::format("{} responds with status {}", redacted(request.url), status));
 }
 
 }  // namespace moldau::security

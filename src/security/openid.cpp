@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include <moldau/base/json_reader.h>
+#include <moldau/base/redaction.h>
 #include <moldau/security/crypto.h>
 #include <moldau/security/openid.h>
 #include <moldau/security/stores.h>
@@ -112,7 +113,7 @@ Result<OpenIdClient::Endpoints> OpenIdClient::discover() {
                     fmt::format("the provider's issuer '{:.200}' is not moldau.console.oidc.issuer", member("issuer")));
     for (const std::string_view name : {"authorization_endpoint", "token_endpoint", "jwks_uri"})
         if (!is_web_url(member(name)) || (issuer.starts_with("https:") && !member(name).starts_with("https:")))
-            return fail(Errc::invalid, fmt::format("{} has no {}, or one without TLS", url, name));
+            return fail(Errc::invalid, fmt::format("{} has no {}, or one without TLS", redacted(url), name));
     Endpoints found{member("authorization_endpoint"), member("token_endpoint"), member("jwks_uri"), now};
     endpoints_.with([&found](auto& endpoints) { endpoints = found; });
     return found;

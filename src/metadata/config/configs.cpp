@@ -3,6 +3,7 @@
 #include <fmt/ranges.h>
 
 #include <moldau/base/assert.h>
+#include <moldau/base/redaction.h>
 #include <moldau/config/character_doubts.h>
 #include <moldau/config/hints.h>
 #include <moldau/config/java_classes.h>
@@ -28,9 +29,9 @@ const ConfigResource& all_brokers() {
     return resource;
 }
 
-std::optional<std::string> shown(std::string value, bool sensitive) {
+std::optional<std::string> shown(std::string_view value, bool sensitive) {
     if (sensitive) return std::nullopt;
-    return value;
+    return redacted(value);
 }
 
 /// What a value as it was set comes to.
@@ -234,8 +235,8 @@ TopicConfig ConfigView::topic(const ConfigMap& own) const {
 std::vector<ConfigOrigin> ConfigView::origins(std::string_view broker_key, bool sensitive) const {
     const std::vector<ConfigSynonym> synonyms = broker_synonyms(broker_key);
     std::vector<ConfigOrigin> result;
-    const auto add = [&](std::string_view name, std::string value, ConfigSource source) {
-        result.push_back({std::string(name), shown(std::move(value), sensitive), source});
+    const auto add = [&](std::string_view name, std::string_view value, ConfigSource source) {
+        result.push_back({std::string(name), shown(value, sensitive), source});
     };
     for (const auto& [name, factor] : synonyms) {
         if (const auto* value = usable(find_broker_config(name), image_.find_config(broker_resource(node_), name))) {
