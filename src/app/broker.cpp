@@ -202,10 +202,8 @@ Result<> Process::before_start() {
 }
 
 void Process::on_directories_open() {
-    // They may hold SCRAM credentials and passwords of stores. A node that does not own them still starts.
-    for (const std::string& directory : options_.node.directories())
-        for (const char* name : {"__cluster_metadata-0", "bootstrap.checkpoint"})
-            (void)posix::hide_from_others(runtime::join_path(directory, name));
+    // Apache Kafka and earlier versions have left their files readable for everybody.
+    for (const std::string& directory : options_.node.directories()) posix::hide_from_others(directory);
 }
 
 Task<Result<>> Process::on_accepting() {

@@ -8,6 +8,7 @@
 #include <moldau/lake/settings.h>
 #include <moldau/metadata/tables.h>
 #include <moldau/posix/disk.h>
+#include <moldau/posix/private_files.h>
 #include <moldau/posix/workers.h>
 #include <moldau/security/crypto.h>
 
@@ -21,9 +22,10 @@ std::uint64_t unpredictable_number() {
 }
 
 /// A call to a hung share cannot be cancelled. So it gets a thread that refers to nothing of the broker.
-Result<std::string> mark_in_time(const std::string& directory) {
+Result<std::string> mark_in_time(const std::string& directory, const std::string& name_space) {
     const Uuid new_marker = Uuid::from_halves(unpredictable_number(), unpredictable_number());
-    std::packaged_task<Result<std::string>()> mark([directory, new_marker] {
+    std::packaged_task<Result<std::string>()> mark([directory, name_space, new_marker] {
+        posix::hide_from_others(runtime::join_path(directory, name_space));
         posix::PosixDisk disk;
         return lake::mark_directory(disk, directory, new_marker);
     });
@@ -59,7 +61,7 @@ Result<std::unique_ptr<TableService>> TableService::open(BrokerOptions& options,
     if (settings.directory.empty()) {
         MOLDAU_TRY(catalog, lake::open_rest_catalog(settings, disk, host));
         service->catalog_ = std::move(catalog);
-    } else if (const auto marker = mark_in_time(settings.directory)) {
+    } else if (const auto marker = mark_in_time(settings.directory, settings.name_space)) {
         auto catalog =
             lake::open_directory_catalog(disk, settings.directory, settings.name_space, service->surroundings_);
         service->catalog_ = lake::require_marker(std::move(catalog), disk, settings.directory, *marker);

@@ -1,7 +1,10 @@
 #include "tiered_storage.h"
 
+#include <thread>
+
 #include <moldau/metadata/tiered_topics.h>
 #include <moldau/objects/settings.h>
+#include <moldau/posix/private_files.h>
 #include <moldau/posix/workers.h>
 
 namespace moldau::app {
@@ -16,6 +19,11 @@ Result<std::unique_ptr<TieredStorage>> open_store_in(BrokerOptions& options, run
     MOLDAU_TRY(settings, objects::read_store_settings(options.node.file, host));
     options.warnings.insert(options.warnings.end(), settings.warnings.begin(), settings.warnings.end());
     MOLDAU_TRY(store, objects::open_store(settings, disk, host));
+    if (const auto* directory = std::get_if<objects::DirectorySettings>(&settings.backend)) {
+        // Other clusters may have other prefixes. A hung share must delay neither the start nor the stop.
+        const std::string folder = settings.key_prefix.substr(0, settings.key_prefix.rfind('/') + 1);
+        std::thread(posix::hide_from_others, runtime::join_path(directory->root, folder)).detach();
+    }
     return std::make_unique<TieredStorage>(std::move(store), std::move(settings.key_prefix),
                                            posix::make_workers("upload", upload_threads),
                                            posix::make_workers("download", request_threads));

@@ -36,7 +36,7 @@ void report_from_child(const std::string& message) {
 
 Result<> detach_to_log(const std::string& path) {
     const Descriptor input(::open("/dev/null", O_RDONLY | O_CLOEXEC));
-    const Descriptor log(::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644));
+    const Descriptor log(::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0640));
     if (log.get() < 0 || ::setsid() < 0 || ::dup2(input.get(), STDIN_FILENO) < 0 ||
         ::dup2(log.get(), STDOUT_FILENO) < 0 || ::dup2(log.get(), STDERR_FILENO) < 0)
         return system_failure(errno, "write", path);

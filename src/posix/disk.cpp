@@ -24,7 +24,10 @@ using DiskCall = runtime::DiskActivity::Call;
 
 namespace {
 
-constexpr mode_t file_mode = 0644;  // less the process's umask
+// Files hold users' records, so other local users get no rights. The usual umask leaves 0640 and 0750. One that lets
+// the group write keeps a directory usable for nodes that run as different users.
+constexpr mode_t file_mode = 0640;
+constexpr mode_t directory_mode = 0770;
 /// syncfs also waits for what other programs have written, so it pays only for many files.
 constexpr std::size_t min_paths_for_syncfs = 128;
 
@@ -45,6 +48,19 @@ int flags_of(OpenMode mode) {
 int open_file(const std::string& path, int flags) {
     // O_NONBLOCK: a FIFO in place of a file would have us wait for its other end; it means nothing to files.
     return uninterrupted([&] { return ::open(path.c_str(), flags | O_CLOEXEC | O_NONBLOCK, file_mode); });
+}
+
+/// Returns 0 or the error number. std::filesystem takes no mode for the directories on the way.
+int make_directories(const std::filesystem::path& path) {
+    const auto make = [&path] { return ::mkdir(path.c_str(), directory_mode) == 0 ? 0 : errno; };
+    int error = make();
+    if (error == ENOENT && path.has_parent_path() && path.has_relative_path()) {
+        error = make_directories(path.parent_path());
+        if (error == 0) error = make();
+    }
+    std::error_code ignored;
+    if (error == 0 || std::filesystem::is_directory(path, ignored)) return 0;
+    return error == EEXIST ? ENOTDIR : error;
 }
 
 /// A lock of the open file description. It conflicts with the process-wide record locks that the JVM takes, as they do
@@ -126,9 +142,7 @@ Result<bool> PosixDisk::is_link(const std::string& path) {
 
 Result<> PosixDisk::create_directories(const std::string& path) {
     const DiskCall call(activity_of(path).get());
-    std::error_code error;
-    std::filesystem::create_directories(path, error);
-    if (error) return system_failure(error.value(), "create directory", path);
+    if (const int error = make_directories(path); error != 0) return system_failure(error, "create directory", path);
     return {};
 }
 

@@ -1,5 +1,6 @@
 #include <cstdio>
 #include <fcntl.h>
+#include <filesystem>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -19,14 +20,22 @@ StdioFile open_stdio(const std::string& path, int flags, mode_t mode, const char
     return {descriptor < 0 ? nullptr : ::fdopen(descriptor, stdio_mode), std::fclose};
 }
 
+/// Returns false if `path` is not this user's alone.
+bool hide_if_owned(const std::string& path) {
+    struct stat status{};
+    if (::stat(path.c_str(), &status) != 0 || status.st_uid != ::geteuid() || (status.st_mode & S_ISVTX) != 0)
+        return false;
+    if ((status.st_mode & S_IRWXO) != 0) ::chmod(path.c_str(), status.st_mode & ALLPERMS & ~S_IRWXO);
+    return true;
+}
+
 }  // namespace
 
-Result<> hide_from_others(const std::string& path) {
-    struct stat status{};
-    if (::stat(path.c_str(), &status) != 0) return system_failure(errno, "stat", path);
-    if ((status.st_mode & S_IRWXO) != 0 && ::chmod(path.c_str(), status.st_mode & ALLPERMS & ~S_IRWXO) != 0)
-        return system_failure(errno, "chmod", path);
-    return {};
+void hide_from_others(const std::string& directory) {
+    if (hide_if_owned(directory)) return;
+    std::error_code error;
+    for (std::filesystem::directory_iterator entry(directory, error), end; entry != end; entry.increment(error))
+        if (!entry->is_symlink(error)) hide_if_owned(entry->path().string());
 }
 
 Result<> write_private(runtime::Disk& disk, const std::string& path, ByteView content) {

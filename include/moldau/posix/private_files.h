@@ -8,8 +8,10 @@
 
 namespace moldau::posix {
 
-/// Takes all rights on `path` from users who are neither its owner nor in its group.
-Result<> hide_from_others(const std::string& path);
+/// Closes a directory to users who are neither its owner nor in its group. A directory that belongs to another user, or
+/// is shared like /tmp, stays as it is, and this user's entries in it are closed instead. Failures are ignored, because
+/// the directory may not exist yet, and some file systems have no modes.
+void hide_from_others(const std::string& directory);
 
 /// As runtime::write_atomically(), but only the owner can read the file, from its first byte on.
 Result<> write_private(runtime::Disk& disk, const std::string& path, ByteView content);
