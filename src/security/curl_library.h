@@ -18,6 +18,11 @@ struct CurlLibrary {
     MOLDAU_IMPORT(describe, curl_easy_strerror);
     MOLDAU_IMPORT(append, curl_slist_append);
     MOLDAU_IMPORT(free_list, curl_slist_free_all);
+    MOLDAU_IMPORT(create_url, curl_url);
+    MOLDAU_IMPORT(destroy_url, curl_url_cleanup);
+    MOLDAU_IMPORT(set_url, curl_url_set);
+    MOLDAU_IMPORT(get_url, curl_url_get);
+    MOLDAU_IMPORT(free_text, curl_free);
 };
 
 inline const CurlLibrary& curl() {

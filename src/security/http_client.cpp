@@ -3,11 +3,14 @@
 #include <optional>
 #include <vector>
 
+#include <fmt/format.h>
+
 #include <moldau/base/text.h>
 #include <moldau/runtime/guarded.h>
 #include <moldau/security/http_client.h>
 
 #include "curl_library.h"
+#include "proxy_route.h"
 
 namespace moldau::security {
 namespace {
@@ -30,11 +33,18 @@ class Transfer {
         set(CURLOPT_HTTPHEADER, headers.get());
         MOLDAU_CHECK(set_certificates(options));
         set_options();
+        const ProxyRoute route = choose_proxy_route(request_);
+        set(CURLOPT_NOPROXY, route.no_proxy.c_str());
         const CURLcode code = curl().perform(handle_);
         if (failure_) return std::unexpected(*failure_);
-        if (code != CURLE_OK && !has_enough_)
-            return std::unexpected(options.explain({code_of(code), curl().describe(code)}));
+        if (code != CURLE_OK && !has_enough_) {
+            Error error = options.explain({code_of(code), curl().describe(code)});
+            if (!route.note.empty()) error.message += fmt::format(" ({})", route.note);
+            return std::unexpected(std::move(error));
+        }
         curl().get(handle_, CURLINFO_RESPONSE_CODE, &response_.status);
+        if (route.is_relayed && is_failure_of_proxy())
+            return fail(Errc::io, fmt::format("status {} ({})", response_.status, route.note));
         return std::move(response_);
     }
 
@@ -42,6 +52,11 @@ class Transfer {
     template <class T>
     bool set(CURLoption option, T value) {
         return curl().set(handle_, option, value) == CURLE_OK;
+    }
+
+    bool is_failure_of_proxy() const {
+        return response_.status == 407 || response_.status == 502 || response_.status == 504 ||
+               response_.headers.contains("x-squid-error");
     }
 
     bool set_blob(CURLoption option, std::string content) {
@@ -83,7 +98,6 @@ class Transfer {
         set(CURLOPT_BUFFERSIZE, transfer_buffer_bytes);
         set(CURLOPT_TIMEOUT_MS, static_cast<long>(request_.timeout.count()));
         if (request_.is_sent_once) set(CURLOPT_FRESH_CONNECT, 1L);
-        if (request_.avoids_proxy) set(CURLOPT_NOPROXY, "*");
         set(CURLOPT_HEADERFUNCTION, &on_header);
         set(CURLOPT_WRITEFUNCTION, &on_body);
         set(CURLOPT_XFERINFOFUNCTION, &on_progress);

@@ -35,7 +35,7 @@ struct HttpCall {
     std::chrono::seconds stall_timeout{30};
     /// The request fails once it has taken so long. Zero: no limit.
     std::chrono::milliseconds timeout{0};
-    bool avoids_proxy = false;
+    bool avoids_proxy = false;  ///< calls for this machine, and those with a secret but no TLS, always do
     /// Takes a new connection, because libcurl repeats a request that gets no response on a used one.
     bool is_sent_once = false;
     /// The request fails with Errc::closed within a second after this is set.
