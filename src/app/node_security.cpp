@@ -95,6 +95,7 @@ Result<std::unique_ptr<NodeSecurity>> NodeSecurity::load(BrokerOptions& options)
         for (metadata::Endpoint& endpoint : *endpoints)
             if (const auto* listener = settings.find(endpoint.name))
                 endpoint.security_protocol = static_cast<std::int16_t>(listener->protocol);
+    choose_service_listeners(options, settings);
     self->services_ = std::make_unique<api::Security>(std::move(settings), node.file, self->workers_.get());
     self->services_->expiring_certificates = std::bind_front(&NodeSecurity::expiring_certificates, self.get());
     node.broker_credentials = self->credentials_for(node.inter_broker_listener);
@@ -115,7 +116,6 @@ Result<std::unique_ptr<NodeSecurity>> NodeSecurity::load(BrokerOptions& options)
 }
 
 Result<> NodeSecurity::secure_services(BrokerOptions& options) {
-    choose_service_listeners(options, services_->settings);
     host_names_ = own_host_names(options);
     const std::string& name = options.console.security;
     const auto listener = listeners_.find(name);
@@ -164,8 +164,7 @@ net::Credentials NodeSecurity::credentials_for(const std::string& listener) cons
 monitor::MonitorSecurity NodeSecurity::for_monitor(api::ApiServices& services) const {
     const std::string& listener = services_->settings.http_listener;
     monitor::MonitorSecurity result{.tls = tls_of(listener), .browser_hosts = browser_hosts_of(listener)};
-    if (!listener.empty())
-        result.metrics_guard = [&services](http::Caller caller) { return http_status(services, std::move(caller)); };
+    result.metrics_guard = [&services](http::Caller caller) { return http_status(services, std::move(caller)); };
     result.certificate_expiries = [this] {
         std::map<std::string, Timestamp> expiries;
         for (const auto& [name, each] : listeners_)

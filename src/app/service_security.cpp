@@ -76,18 +76,20 @@ void warn_about_console(BrokerOptions& options, const security::NodeSettings& se
 
 }  // namespace
 
-void choose_service_listeners(BrokerOptions& options, const security::NodeSettings& settings) {
+void choose_service_listeners(BrokerOptions& options, security::NodeSettings& settings) {
     const bool has_choice = std::ranges::count(options.listeners.all, false, &ListenerOptions::controller) > 1;
-    for (const auto& [name, service] :
-         {std::pair("registry", &options.registry), std::pair("console", &options.console)}) {
-        if (!service->listener || !service->security.empty()) continue;
-        service->security = best_secured_listener(options, settings);
+    const auto choose = [&](std::string_view name, std::string_view key, const HttpOptions& service,
+                            std::string& listener) {
+        if (!service.listener || !listener.empty()) return;
+        listener = best_secured_listener(options, settings);
         if (has_choice)
-            options.notes.push_back(fmt::format(
-                "the {0} shares the security of listener {1} ({2}), the best secured one; moldau.{0}.security names "
-                "another",
-                name, service->security, protection_of(service->security, options, settings).description()));
-    }
+            options.notes.push_back(
+                fmt::format("{} shares the security of listener {} ({}), the best secured one; {} names another", name,
+                            listener, protection_of(listener, options, settings).description(), key));
+    };
+    choose("/metrics", "moldau.http.security", options.http, settings.http_listener);
+    choose("the registry", "moldau.registry.security", options.registry, options.registry.security);
+    choose("the console", "moldau.console.security", options.console, options.console.security);
     if (options.console.listener) warn_about_console(options, settings);
 }
 

@@ -154,6 +154,8 @@ constexpr auto log_config_rows = std::to_array<ConfigDef>({
      "kafka_exporter itself."},
     {"moldau.metrics.kafka.names", boolean, "false", any, medium, cluster_wide, works,
      "Whether /metrics also has the series of Kafka's JMX exporter and of kafka_exporter."},
+    {"moldau.metrics.password", password, nullptr, any, medium, read_only, works,
+     "Password of the user metrics, who may read /metrics and nothing else. With it, /metrics always needs a login."},
     {"moldau.min.insync.replicas.chosen", boolean, nullptr, any, low, cluster_wide, works,
      "Set by the controller when you set min.insync.replicas=1 for all brokers, so that it does not raise that value."},
     {"moldau.mirror.allowed.hosts", list, "", elements(), medium, read_only, works,

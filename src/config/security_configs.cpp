@@ -42,7 +42,7 @@ constexpr auto security_config_rows = std::to_array<ConfigDef>({
      "Additional host names under which browsers may reach the console, registry and metrics when these have neither "
      "TLS nor a login; * allows all."},
     {"moldau.http.security", string, "", any, medium, read_only, works,
-     "Listener whose TLS and users the HTTP listener shares. Empty: plain HTTP without a login."},
+     "Listener whose TLS and users /metrics shares. Empty: the most secure listener."},
     {"moldau.jaas.file", string, "", any, medium, read_only, works,
      "JAAS file. Empty: the one that -Djava.security.auth.login.config names in KAFKA_OPTS."},
     {"moldau.login.timeout.ms", integer, "10000", at_least(1), low, read_only, works,

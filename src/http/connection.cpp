@@ -11,6 +11,7 @@
 #include <moldau/base/log.h>
 
 #include "foreign_sites.h"
+#include "peeked_stream.h"
 
 namespace moldau::http {
 
@@ -22,6 +23,8 @@ namespace {
 /// each must be short.
 constexpr std::size_t piece_bytes = 16 * 1024;
 constexpr auto linger_time = std::chrono::seconds(1);
+/// The first byte of every TLS connection. No method of HTTP begins with it.
+constexpr std::uint8_t tls_handshake_record = 0x16;
 constexpr unsigned no_content = 204;
 constexpr unsigned not_modified = 304;
 
@@ -53,10 +56,23 @@ Task<void> Connection::run(std::shared_ptr<Connection> self) {
 
 Task<bool> Connection::secure() {
     if (!options_.tls) co_return true;
+    arm(options_.request_timeout);
+    if (options_.accepts_plain_http) {
+        std::uint8_t first = 0;
+        Result<std::size_t> count = stream_->try_read_some({&first, 1});
+        while (!count && count.error().code == Errc::would_block) {
+            const Result<> readable = co_await stream_->wait_readable();
+            if (!readable) co_return false;
+            count = stream_->try_read_some({&first, 1});
+        }
+        if (count.value_or(0) == 0) co_return false;
+        stream_ = std::make_unique<PeekedStream>(first, std::move(stream_));
+        if (first != tls_handshake_record) co_return true;
+    }
+    has_tls_ = true;
     std::unique_ptr<runtime::TlsStream> secured = options_.tls->as_server(shard_, std::move(stream_));
     runtime::TlsStream& tls = *secured;
     stream_ = std::move(secured);
-    arm(options_.request_timeout);
     const Result<> shaken = co_await tls.handshake();
     if (shaken) subject_ = tls.peer_subject();
     if (!shaken) log::debug("the HTTP listener: TLS with {}: {}", tls.peer().host, shaken.error().message);
@@ -89,7 +105,7 @@ Task<bool> Connection::serve_request() {
     Response response;
     if (handler) {
         parser.request().caller = {stream_->peer(), subject_,
-                                   std::string(parser.request().header("authorization").value_or(""))};
+                                   std::string(parser.request().header("authorization").value_or("")), has_tls_};
         arm(options_.handler_timeout);
         response = co_await (**handler)(parser.request());
     } else {

@@ -41,7 +41,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
     runtime::TimePoint idle_since() const { return idle_since_; }
 
  private:
-    /// Shakes hands if the server has TLS; false if that fails.
+    /// Shakes hands if the server has TLS, unless it may serve this client without; false if that fails.
     runtime::Task<bool> secure();
     /// Reads and serves one request. Returns whether the connection may have another one.
     runtime::Task<bool> serve_request();
@@ -74,6 +74,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
     Site& site_;
     const ServerOptions& options_;
     std::optional<std::string> subject_;
+    bool has_tls_ = false;
     std::string input_;  ///< bytes that no request has used yet
     runtime::TimerQueue::Id timer_;
     runtime::TimePoint idle_since_;

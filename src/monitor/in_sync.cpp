@@ -30,19 +30,18 @@ runtime::Task<std::string> replica_problem(runtime::Shard& home, node::View view
     constexpr runtime::Chore checking{"a request for /syncz", std::chrono::microseconds(1)};
     const auto has_self = [self](const std::vector<NodeId>& nodes) { return std::ranges::count(nodes, self) > 0; };
     std::size_t count = 0;
-    std::string first;
     for (const auto& [name, topic] : view.image->topics_by_name) {
         for (const auto& [index, partition] : topic->partitions) {
             if (home.charge(checking)) co_await runtime::next_slice(home);
             if (!has_self(partition.replicas) || has_self(partition.adding_replicas)) continue;
             if (partition.leader == no_node || partition.replicas.size() == 1) continue;
             if (has_self(partition.isr) && view.find(*topic, index, self).partition) continue;
-            if (count++ == 0) first = fmt::format("{}-{}", name, index);
+            ++count;
         }
     }
     if (count == 0) co_return "";
-    co_return fmt::format("replicas of this node are not in sync: {}{}", first,
-                          count > 1 ? fmt::format(" and {} more", count - 1) : "");
+    // No names, because probes need no login.
+    co_return fmt::format("replicas of this node are not in sync: {}", count);
 }
 
 }  // namespace moldau::monitor

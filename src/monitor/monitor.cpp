@@ -35,7 +35,8 @@ void add_certificate_metrics(Page& page, const MonitorSecurity& security) {
 
 std::string unready_reason(const node::Node& node, const runtime::Shard& shard, Phase phase) {
     if (phase == Phase::stopping) return "the broker is stopping";
-    if (const auto failure = node.failure()) return "the broker has failed: " + failure->message;
+    // The cause may name a partition, and probes need no login.
+    if (node.failure()) return "the broker has failed: its log has the cause";
     if (phase == Phase::starting) {
         const std::string obstacle = node.obstacle();
         return "the broker is starting: " + (obstacle.empty() ? "its listeners are not open yet" : obstacle);
@@ -58,7 +59,8 @@ Monitor::Monitor(const runtime::World& world, runtime::Shard& control, node::Nod
       server_(world.transport, world.shard(0),
               {.tls = security_.tls,
                .handler_timeout = std::chrono::seconds(10),
-               .browser_hosts = security_.browser_hosts}) {
+               .browser_hosts = security_.browser_hosts,
+               .accepts_plain_http = true}) {
     using http::Request;
     using http::Method::get;
     // Any answer shows that the first shard runs.
@@ -89,9 +91,15 @@ Task<Response> Monitor::sync_state() const {
 }
 
 Task<Response> Monitor::metrics(const http::Request& request) const {
+    // Not 401, which would ask for a password in clear text.
+    if (security_.tls && !request.caller.has_tls)
+        co_return Response{.status = 403, .body = "This page needs https://, because the cluster has TLS.\n"};
     if (security_.metrics_guard) {
         const unsigned status = co_await security_.metrics_guard(request.caller);
-        Response denial{.status = status, .body = "This page needs a login with the right Describe on the cluster.\n"};
+        Response denial{.status = status,
+                        .body =
+                            "This page needs the user metrics with moldau.metrics.password, or a login with the right "
+                            "Describe on the cluster.\n"};
         if (status == 401) co_return http::ask_for_login(std::move(denial));
         if (status != 200) co_return denial;
     }

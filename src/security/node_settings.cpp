@@ -42,6 +42,9 @@ class SaslReader {
         return make_client_mechanism(scope_.within(mechanism), mechanism, entry_, origin_, host_);
     }
 
+    /// Returns the name with which the last client() logs in by a password.
+    std::string client_user() const { return std::string(entry_.option("username")); }
+
  private:
     /// Looks in the mechanism's setting, in the file's section for the listener, and in its section KafkaServer. The
     /// entry stays empty if there is none.
@@ -158,6 +161,7 @@ Result<> read_listener(const Properties& file, const std::string& name, std::str
                                 mechanism));
     MOLDAU_TRY(login, within(sasl.client(mechanism), fmt::format("{}={}", login_key, mechanism)));
     listener.login = std::move(login);
+    listener.own_principal = "User:" + sasl.client_user();
     return {};
 }
 
@@ -189,6 +193,7 @@ Result<NodeSettings> read_node_settings(const Properties& file, const std::strin
     const Scope scope(file);
     MOLDAU_TRY(acls, read_acl_settings(scope));
     NodeSettings settings{.http_listener = upper_case(scope.get("moldau.http.security")),
+                          .metrics_password = scope.get("moldau.metrics.password"),
                           .acls = std::move(acls),
                           .token_secret = scope.get("delegation.token.secret.key"),
                           .audit_file = scope.get("moldau.audit.file"),
@@ -201,9 +206,6 @@ Result<NodeSettings> read_node_settings(const Properties& file, const std::strin
     for (const auto& [name, served] : is_served) {
         MOLDAU_TRY(protocol, metadata::protocol_of(file, listeners, name));
         if (protocol == SecurityProtocol::plaintext) {
-            if (name == settings.http_listener)
-                return fail(Errc::invalid,
-                            fmt::format("moldau.http.security={}: this listener has neither TLS nor SASL", name));
             if (settings.acls.is_enforced) MOLDAU_CHECK(scope.within(name).check_built_in({"principal.builder.class"}));
             continue;
         }

@@ -65,7 +65,6 @@ class HttpAccessTest(unittest.TestCase):
             "sasl.enabled.mechanisms": "PLAIN",
             "sasl.mechanism.inter.broker.protocol": "PLAIN",
             "listener.name.plaintext.plain.sasl.jaas.config": secured.plain_users(admin="a"),
-            "moldau.http.security": "PLAINTEXT",
             "moldau.audit.file": audit,
         }
         broker = self.start("", **settings)

@@ -16,6 +16,7 @@ import urllib.request
 from integration import cli, kcat, processes, secured_broker, wait_for_log
 
 # isort: split
+import prometheus
 import secured
 from secured import openssl
 
@@ -193,8 +194,7 @@ class TlsTest(unittest.TestCase):
             return ssl.get_server_certificate(("127.0.0.1", broker.port)) == (self.directory / name).read_text()
 
         def has_failed():
-            with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics", timeout=processes.DEADLINE_S) as page:
-                text = page.read().decode()
+            text = prometheus.read_page(f"127.0.0.1:{port}", self.authority.certificate)
             return re.search(r'certificate_reload_failed{listener="PLAINTEXT"} (\d)', text)[1] == "1"
 
         publish("first")
@@ -277,15 +277,15 @@ class TlsTest(unittest.TestCase):
         }
         settings["listener.security.protocol.map"] = "PLAINTEXT:SSL,OUTER:SSL,CONTROLLER:PLAINTEXT"
         settings["listener.name.outer.ssl.keystore.location"] = store
-        settings["moldau.http.listener"] = f"127.0.0.1:{metrics}"
+        settings |= {"moldau.http.listener": f"127.0.0.1:{metrics}", "moldau.http.security": "PLAINTEXT"}
         broker.start(**settings)
 
         health = cli(broker, "cluster", "health", "-o", "json", *self.client())
         self.assertEqual([each["kind"] for each in json.loads(health.stdout)["problems"]], ["certificate-expired"])
         self.assertIn("'CN=middle' in the chain of listener OUTER of broker 1", health.stdout)
         wait_for_log(broker, "'CN=middle' in the chain of listener OUTER expired")
-        with urllib.request.urlopen(f"http://127.0.0.1:{metrics}/metrics", timeout=processes.DEADLINE_S) as page:
-            expiry = re.search(r'expiry_timestamp_seconds{listener="OUTER"} (\d+)', page.read().decode())[1]
+        page = prometheus.read_page(f"127.0.0.1:{metrics}", self.authority.certificate)
+        expiry = re.search(r'expiry_timestamp_seconds{listener="OUTER"} (\d+)', page)[1]
         self.assertLess(int(expiry), time.time())
         # A short life is no problem by itself.
         store.write_bytes(self.authority.issue("brief", "/CN=node", days=1).read_bytes())
@@ -332,7 +332,6 @@ class TlsTest(unittest.TestCase):
                 "authorizer.class.name": secured.AUTHORIZER,
                 "super.users": "User:admin",
                 "moldau.http.listener": f"127.0.0.1:{port}",
-                "moldau.http.security": "PLAINTEXT",
             },
         ).start()
         admin = self.client(

@@ -1,7 +1,9 @@
 """A node's /metrics, read directly or through a real Prometheus."""
 
+import base64
 import json
 import re
+import ssl
 import urllib.parse
 import urllib.request
 
@@ -12,8 +14,12 @@ CONFIG = moldau_broker.ROOT / "config"
 SAMPLE = re.compile(r"([a-z_]+(?:\{.*\})?) (\S+)")
 
 
-def read_page(address):
-    with urllib.request.urlopen(f"http://{address}/metrics", timeout=processes.DEADLINE_S) as response:
+def read_page(address, authority=None, login=None):
+    """`authority`: the file of a certificate, for HTTPS. `login`: as user:password."""
+    headers = {"Authorization": "Basic " + base64.b64encode(login.encode()).decode()} if login else {}
+    request = urllib.request.Request(f"{'https' if authority else 'http'}://{address}/metrics", headers=headers)
+    context = authority and ssl.create_default_context(cafile=authority)
+    with urllib.request.urlopen(request, timeout=processes.DEADLINE_S, context=context) as response:
         return response.read().decode()
 
 
@@ -36,17 +42,17 @@ def scrape(address):
 class Prometheus:
     """Scrapes every second. The shipped alerts fire after two seconds, not minutes.
 
-    `targets`: the labels that relabeling would add, by address.
+    `targets`: the labels that relabeling would add, by address. `job`: further settings of the job.
     """
 
-    def __init__(self, directory, targets):
+    def __init__(self, directory, targets, **job):
         rules = (CONFIG / "prometheus-alerts.yml").read_text()
         (directory / "rules.yml").write_text(re.sub(r"for: \w+", "for: 2s", rules))
         groups = [{"targets": [address], "labels": labels} for address, labels in targets.items()]
         config = {
             "global": {"scrape_interval": "1s", "evaluation_interval": "1s"},
             "rule_files": ["rules.yml"],
-            "scrape_configs": [{"job_name": "moldau", "static_configs": groups}],
+            "scrape_configs": [{"job_name": "moldau", "static_configs": groups, **job}],
         }
         (directory / "config.yml").write_text(json.dumps(config))
         self.address = f"127.0.0.1:{processes.free_ports(1)[0]}"

@@ -30,6 +30,7 @@ struct Caller {
     runtime::Endpoint address{};
     std::optional<std::string> subject{};  ///< of its verified certificate
     std::string authorization{};           ///< the header's value
+    bool has_tls = false;
 };
 
 struct Request {

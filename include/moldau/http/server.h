@@ -37,7 +37,8 @@ struct ServerOptions {
     /// Protects against web pages of other sites. Rejects methods other than GET and HEAD with a foreign Origin.
     bool rejects_foreign_sites = false;
     BrowserHosts browser_hosts{};
-    Fields headers{};  ///< of every response
+    Fields headers{};                 ///< of every response
+    bool accepts_plain_http = false;  ///< beside `tls`, on the same port; handlers look at Caller::has_tls
     /// Makes the responses with which the server itself rejects a request. Null: plain text.
     std::function<Response(unsigned status, std::string message)> make_rejection{};
 };

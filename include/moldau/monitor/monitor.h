@@ -21,7 +21,7 @@ enum class Phase { starting, serving, stopping };
 std::string unready_reason(const node::Node& node, const runtime::Shard& shard, Phase phase);
 
 struct MonitorSecurity {
-    std::shared_ptr<runtime::Tls> tls{};
+    std::shared_ptr<runtime::Tls> tls{};  ///< /metrics requires it; the probes work with and without
     http::BrowserHosts browser_hosts{};
     /// Returns 200 to let a caller read /metrics, or else 401 or 403. The probes stay open.
     std::function<runtime::Task<unsigned>(http::Caller)> metrics_guard{};

@@ -14,6 +14,9 @@ namespace moldau::security {
 
 using metadata::SecurityProtocol;
 
+/// The scraper's name. It may read /metrics, and is unknown everywhere else.
+inline constexpr std::string_view metrics_user = "metrics";
+
 struct ListenerSecurity {
     SecurityProtocol protocol = SecurityProtocol::plaintext;
     bool is_served = true;  ///< false: this node only connects to it
@@ -22,6 +25,7 @@ struct ListenerSecurity {
     std::map<std::string, std::shared_ptr<ServerMechanism>, std::less<>> mechanisms{};
     std::map<std::string, std::int64_t> max_session_ms{};  ///< by mechanism; 0: no limit
     std::shared_ptr<ClientMechanism> login{};              ///< of this node, if it connects to the listener of others
+    std::string own_principal{};                           ///< of `login`, if that has a password
 };
 
 struct AclSettings {
@@ -32,7 +36,8 @@ struct AclSettings {
 
 struct NodeSettings {
     std::map<std::string, ListenerSecurity, std::less<>> listeners{};  ///< only the secured ones
-    std::string http_listener{};  ///< the listener whose security the HTTP listener shares; may be empty
+    std::string http_listener{};     ///< whose security /metrics shares; empty until the program has chosen one
+    std::string metrics_password{};  ///< of `metrics_user`; empty: there is no such user
     AclSettings acls{};
     std::string token_secret{};  ///< empty: there are no delegation tokens
     std::string audit_file{};

@@ -2,6 +2,9 @@
 
 #include <moldau/base/base64.h>
 #include <moldau/base/log.h>
+#include <moldau/base/text.h>
+#include <moldau/metadata/acl.h>
+#include <moldau/security/crypto.h>
 #include <moldau/security/oauth.h>
 
 #include "login.h"
@@ -57,6 +60,25 @@ Result<Identity> check_authorization(const security::ListenerSecurity& listener,
     return identity;
 }
 
+/// Blanks around the password do not count, because the setting has lost them, and a scraper's file may end with one.
+bool is_scraper(std::string_view header, const std::string& password) {
+    constexpr std::string_view scheme = "Basic ";
+    if (password.empty() || !is_same_word(header.substr(0, scheme.size()), scheme)) return false;
+    const std::string pair = decode_base64(trimmed(header.substr(scheme.size()))).value_or("");
+    const std::string prefix = fmt::format("{}:", security::metrics_user);
+    return pair.starts_with(prefix) &&
+           security::is_same_secret(trimmed(std::string_view(pair).substr(prefix.size())), password);
+}
+
+/// Reports a failed login, and delays the response.
+runtime::Task<void> reject_http_login(Shell& shell, const net::Peer& peer, std::string claimed_user, Error error) {
+    report_login(shell, peer, "HTTP", claimed_user, &error);
+    if (shell.notices.http_login_failed.is_due(shell.shard.now()))
+        log::info("the login of {} at the HTTP listener has failed: {}", peer.address.host, error.message);
+    const runtime::Duration delay = runtime::duration_of_ms(shell.security->settings.failure_delay_ms);
+    co_await runtime::sleep_until(shell.shard, runtime::after(shell.shard.now(), delay));
+}
+
 }  // namespace
 
 runtime::Task<std::expected<HttpIdentity, HttpVerdict>> identify_http_caller(Shell& shell, std::string listener,
@@ -76,29 +98,33 @@ runtime::Task<std::expected<HttpIdentity, HttpVerdict>> identify_http_caller(She
                       &claimed_user] { return check_authorization(settings, header, lookup, mechanism, claimed_user); };
         const Result<Identity> identity =
             co_await runtime::run_on_worker(shell.security->workers, shell.shard, std::move(check));
-        if (identity) {
-            peer.principal = identity->principal;
-            peer.groups = identity->groups;
-        }
-        report_login(shell, peer, "HTTP", identity ? "" : claimed_user, identity ? nullptr : &identity.error());
         if (!identity) {
-            if (shell.notices.http_login_failed.is_due(shell.shard.now()))
-                log::info("the login of {} at the HTTP listener has failed: {}", peer.address.host,
-                          identity.error().message);
-            const runtime::Duration delay = runtime::duration_of_ms(shell.security->settings.failure_delay_ms);
-            co_await runtime::sleep_until(shell.shard, runtime::after(shell.shard.now(), delay));
+            co_await reject_http_login(shell, peer, claimed_user, identity.error());
             co_return std::unexpected(HttpVerdict::unknown_caller);
         }
+        peer.principal = identity->principal;
+        peer.groups = identity->groups;
+        report_login(shell, peer, "HTTP", "", nullptr);
     }
     co_return HttpIdentity{peer.principal, std::move(mechanism), peer.groups};
 }
 
 runtime::Task<HttpVerdict> check_http_caller(Shell& shell, HttpCaller caller) {
+    const security::NodeSettings& settings = shell.security->settings;
+    // This needs no metadata, so a node without a quorum can still be scraped.
+    if (is_scraper(caller.authorization, settings.metrics_password)) co_return HttpVerdict::allowed;
+    const bool has_authorization = !caller.authorization.empty();
     net::Peer peer;
-    peer.listener = shell.security->settings.http_listener;
+    peer.listener = settings.http_listener;
     peer.address = caller.address;
     const auto identity = co_await identify_http_caller(shell, peer.listener, std::move(caller));
     if (!identity) co_return identity.error();
+    if (!settings.metrics_password.empty() && identity->principal == metadata::anonymous_principal) {
+        const Error error{Errc::invalid, "it is not the user metrics with moldau.metrics.password"};
+        if (has_authorization) co_await reject_http_login(shell, peer, "", error);
+        co_return HttpVerdict::unknown_caller;
+    }
+    if (!settings.acls.is_enforced) co_return HttpVerdict::allowed;
     peer.principal = identity->principal;
     peer.groups = identity->groups;
     const bool is_allowed = shell.authorizer.allows(peer, Operation::describe, ResourceType::cluster, cluster_resource);

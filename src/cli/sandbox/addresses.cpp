@@ -32,8 +32,8 @@ std::string sandbox_text(const SandboxState& state) {
     text += '\n';
     if (state.is_secure)
         text += fmt::format(
-            "Log in to the console and the registry as admin, with the password in that file. Their certificates are "
-            "signed by {}.\n"
+            "Log in to the console, the registry and the metrics as admin, with the password in that file. Their "
+            "certificates are signed by {}.\n"
             "A user without rights: {}\n",
             state.security_file("ca.pem"), state.client_file_of(sandbox_guest));
     return text + fmt::format("Data, logs and configurations are in {}.\n", state.directory);
@@ -70,7 +70,7 @@ std::string sandbox_json(const SandboxState& state) {
             .field("state", name_of(node.state))
             .field("pid", node.process == 0 ? std::nullopt : std::optional(node.process))
             .field("log_file", state.file_of(node.id, ".log"))
-            .field("metrics_url", "http://" + metrics_address(node) + "/metrics")
+            .field("metrics_url", state.url_of(node.metrics_port) + "/metrics")
             .field("schema_registry_url", url(node.registry_port))
             .field("console_url", url(node.console_port))
             .end_object();

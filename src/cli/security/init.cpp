@@ -11,6 +11,7 @@
 #include <moldau/security/authority.h>
 #include <moldau/security/crypto.h>
 #include <moldau/security/host.h>
+#include <moldau/security/node_settings.h>
 
 #include "commands.h"
 
@@ -33,6 +34,7 @@ struct NewCluster {
     std::vector<NewNode> nodes{};
     std::string node_password = security::random_text();
     std::string admin_password = security::random_text();
+    std::string metrics_password = security::random_text();
     std::string token_secret = security::random_text() + security::random_text();
     std::string format_flags{};
 };
@@ -136,6 +138,9 @@ std::string server_file(const SecurityInit& asked, const NewCluster& cluster, co
     add("listener.name.controller.plain.sasl.jaas.config", jaas);
     add("delegation.token.secret.key", cluster.token_secret);
 
+    text += "\n# Prometheus logs in as 'metrics', once moldau.http.listener names an address such as :9644.\n";
+    add("moldau.metrics.password", cluster.metrics_password);
+
     text += "\n# All others may do only what 'moldau acl grant' allows them.\n";
     add("authorizer.class.name", metadata::standard_authorizer);
     add("super.users", "User:node;User:admin");
@@ -183,10 +188,13 @@ Result<std::string> write_cluster(Environment& environment, const SecurityInit& 
     const std::string file =
         client_file(bootstrap, metadata::SecurityProtocol::sasl_ssl, trusted, "PLAIN", "admin", cluster.admin_password);
     MOLDAU_CHECK(posix::write_private(disk, admin, bytes_of(file)));
+    MOLDAU_CHECK(posix::write_private(disk, join_path(asked.directory, "metrics.password"),
+                                      bytes_of(cluster.metrics_password + "\n")));
     return fmt::format(
-        "Wrote {}. Keep ca-key.pem off the nodes: it renews their certificates.\n{}\nThen, as the administrator:\n"
+        "Wrote {}. Keep ca-key.pem off the nodes: it renews their certificates.\n"
+        "Prometheus needs ca.pem, and metrics.password for the user '{}'.\n{}\nThen, as the administrator:\n"
         "  export MOLDAU_COMMAND_CONFIG='{}'\n",
-        asked.directory, steps, admin);
+        asked.directory, security::metrics_user, steps, admin);
 }
 
 Result<security::Store> read_pem_store(const std::string& path) {

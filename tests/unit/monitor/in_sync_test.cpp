@@ -55,14 +55,14 @@ TEST(InSync, ReplicasMustBeOpenAndInSyncUnlessAMoveAddsThemOrNoneLeads) {
     change.replicas = std::vector{self, other};
     change.directories = std::vector<Uuid>(2, metadata::migrating_directory);
     EXPECT_EQ(problem_after_change(), "");
-    EXPECT_EQ(problem_without_files(), "replicas of this node are not in sync: events-0");
+    EXPECT_EQ(problem_without_files(), "replicas of this node are not in sync: 1");
     change.isr = std::vector{other};
     change.leader = other;
-    EXPECT_EQ(problem_after_change(), "replicas of this node are not in sync: events-0");
+    EXPECT_EQ(problem_after_change(), "replicas of this node are not in sync: 1");
     change.leader = no_node;
     EXPECT_EQ(problem_after_change(), "");
     change.leader = other;
-    EXPECT_EQ(problem_after_change(), "replicas of this node are not in sync: events-0");
+    EXPECT_EQ(problem_after_change(), "replicas of this node are not in sync: 1");
     change.adding_replicas = std::vector{self};
     EXPECT_EQ(problem_after_change(), "");
 }

@@ -31,7 +31,6 @@ TEST(NodeSettings, SettingThatCannotBeHonouredIsNamed) {
                     {"listener.name.sasl_ssl.plain.sasl.jaas.config", "my.LoginModule required;"},
                     {"sasl.mechanism.inter.broker.protocol", "SCRAM-SHA-256"},
                     {"principal.builder.class", "my.Builder"},
-                    {"moldau.http.security", "CONTROLLER"},
                     {"client.quota.callback.class", "my.Quotas"}}) {
         const auto settings = node_with({{key, value}});
         ASSERT_FALSE(settings) << key;
