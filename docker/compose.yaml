@@ -6,6 +6,7 @@
 #
 # Clients on this machine connect to localhost:9092, localhost:9094 and localhost:9096. The console of node 1 is at
 # http://localhost:8080 and its schema registry at http://localhost:8081; the other nodes have 8180, 8181, 8280 and 8281.
+# If METRICS_PASSWORD is set, /metrics on the ports 9644 to 9646 needs it, with the user `metrics`.
 name: moldau
 
 x-node: &node
@@ -28,6 +29,7 @@ x-node: &node
 
 x-environment: &environment
   MOLDAU_BOOTSTRAP: node1:19092,node2:19092,node3:19092
+  METRICS_PASSWORD: ${METRICS_PASSWORD:-}
 
 services:
   node1:

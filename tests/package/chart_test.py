@@ -5,11 +5,15 @@ Each pod is a process in a network namespace, with its own /etc/hosts and volume
 containers. Needs root, and helm or micromamba.
 """
 
+import base64
+import http.client
 import json
 import os
 import pathlib
 import re
 import shutil
+import socket
+import ssl
 import subprocess
 import tempfile
 import unittest
@@ -48,7 +52,7 @@ def is_ready(address, path):
     try:
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         return opener.open(f"http://{address}:9644{path}", timeout=10).status == 200
-    except (OSError, urllib.error.HTTPError):
+    except OSError, urllib.error.HTTPError:
         return False
 
 
@@ -115,7 +119,6 @@ class RenderingTest(unittest.TestCase):
             (r"config.log\.dirs={/var/lib/moldau/a,/tmp/b}", "/tmp/b is on no volume"),
             (r"config.log\.dirs=,config.log\.dir=/var/lib/moldau2", "config.log.dir: "),
             (r"config.metadata\.log\.dir=/var/lib/moldau/../a", "is on no volume"),
-            (r"tls.secretName=a,config.moldau\.http\.security=clients", "networkPolicy.monitoring"),
             ("config.listeners=PLAINTEXT://:9092", "use `external`"),
             (r"config.advertised\.listeners={CLIENTS://a:9092,NODES://a:9094}", "use `external`"),
             (logins + r"config.sasl\.enabled\.mechanisms=SCRAM-SHA-512", "lacks PLAIN"),
@@ -398,6 +401,53 @@ class ChartTest(unittest.TestCase):
         client = {"security.protocol": "SSL", "ssl.ca.location": authority.certificate}
         secured.write_properties(self.root / "client", client)
         self.check_cluster(self.render("tls.secretName=tls"), "--command-config", self.root / "client")
+
+    def test_pod_monitor_scrapes_brokers_and_controllers_with_its_login(self):
+        flags = "nodes=1,controllers=1,separateControllers.enabled=true,monitoring.podMonitor=true"
+        objects = render("--set", flags + ",tls.secretName=tls,auth.secretName=logins")
+        names = [f"events-controller-0.{DOMAIN.replace('nodes', 'controllers')}", f"events-0.{DOMAIN}"]
+        addresses = [self.hosts.address(1), self.hosts.address(2)]
+        (self.root / "etc/hosts").write_text("".join(f"{a} {n}\n" for a, n in zip(addresses, names, strict=True)))
+        authority = secured.Authority(self.root)
+        authority.issue("node", hosts=",".join(f"DNS:{name}" for name in ("events", *names)))
+        files = {"tls.crt": "node.crt", "tls.key": "node.key", "ca.crt": "ca.crt"}
+        secrets = {
+            "tls": {key: (self.root / name).read_bytes() for key, name in files.items()},
+            "logins": {f"{user}-password": f"of {user}\n".encode() for user in ("admin", "node", "metrics")},
+            "events-metrics-user": {
+                key: base64.b64decode(value) for key, value in objects["Secret", "events-metrics-user"]["data"].items()
+            },
+        }
+        secured.publish_files(self.root / "etc/moldau/tls", secrets["tls"])
+        secured.publish_files(self.root / "etc/moldau/auth", secrets["logins"])
+
+        def secret(reference):
+            return secrets[reference["name"]][reference["key"]]
+
+        pods = []
+        for number, name in enumerate(("events-controller", "events")):
+            container = container_of(objects, name)
+            for variable in container["env"]:
+                if source := variable.get("valueFrom"):
+                    reference = source.get("secretKeyRef")
+                    variable["value"] = secret(reference).decode() if reference else f"{name}-0"
+            pods.append(self.start_pod(container, number))
+        (endpoint,) = objects["PodMonitor", "events"]["spec"]["podMetricsEndpoints"]
+        tls = ssl.create_default_context(cadata=secret(endpoint["tlsConfig"]["ca"]["secret"]).decode())
+        login = b":".join(secret(endpoint["basicAuth"][part]) for part in ("username", "password"))
+
+        def scrape(address, **headers):
+            connection = http.client.HTTPConnection(address, 9644)
+            self.addCleanup(connection.close)
+            plain = socket.create_connection((address, 9644), processes.DEADLINE_S)
+            connection.sock = tls.wrap_socket(plain, server_hostname=endpoint["tlsConfig"]["serverName"])
+            connection.request("GET", endpoint["path"], headers=headers)
+            return connection.getresponse().status
+
+        for address, pod in zip(addresses, pods, strict=True):
+            processes.wait_until(lambda at=address: is_ready(at, "/syncz"), "sync", server=pod)
+            self.assertEqual(scrape(address, Authorization="Basic " + base64.b64encode(login).decode()), 200)
+            self.assertEqual(scrape(address), 401)
 
 
 if __name__ == "__main__":

@@ -36,13 +36,14 @@ storage:
   # Further volumes of each broker, such as {name: disk2, size: 100Gi, className: fast}. Size and class default to those above.
   additional: []
 
-# A secret with tls.crt, tls.key and ca.crt, as cert-manager writes it. All Kafka listeners then use TLS, and nodes require
-# certificates from each other. The certificate must name *.<release>-nodes.<namespace>.svc.<clusterDomain> and the service
+# A secret with tls.crt, tls.key and ca.crt, as cert-manager writes it. All Kafka listeners and /metrics then use TLS, and nodes
+# require certificates from each other. The certificate must name *.<release>-nodes.<namespace>.svc.<clusterDomain> and the service
 # <release>, and allow both server and client authentication. A renewal needs no restart.
 tls:
   secretName: ""
 
-# A secret with the keys admin-password and node-password. All Kafka listeners then require a login, and ACLs apply.
+# A secret with the keys admin-password and node-password. All Kafka listeners and /metrics then require a login, and ACLs apply.
+# With the key metrics-password, Prometheus logs in as the user `metrics`.
 auth:
   secretName: ""
 

@@ -42,6 +42,14 @@
   {{- fail "apply.schemas needs registry.enabled=true" }}
 {{- end }}
 
+{{- if and (.Values.monitoring).podMonitor (.Values.auth).secretName }}
+  {{- with lookup "v1" "Secret" .Release.Namespace .Values.auth.secretName }}
+    {{- if not (get (.data | default dict) "metrics-password") }}
+      {{- fail (printf "monitoring.podMonitor needs a login; add the key metrics-password to the secret %s" .metadata.name) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+
 {{- /* Other voters would form a new quorum without the cluster's metadata. */}}
 {{- if not (hasKey (.Values.config | default dict) "controller.quorum.voters") }}
   {{- $wanted := regexReplaceAll "@[^,]*" (include "moldau.voters" .) "" }}
@@ -71,13 +79,6 @@
     {{- if not $isMounted }}
       {{- fail (printf "config.%s: %s is on no volume, so its data would be lost with the pod; remove the setting, or choose a directory in %s" $name $directory (join " or " $mounts)) }}
     {{- end }}
-  {{- end }}
-{{- end }}
-
-{{- with get $settings "moldau.http.security" }}
-  {{- $hasTls := get $settings "listener.security.protocol.map" | nospace | regexMatch (printf "(?i)(^|,)%s:(SASL_)?SSL" (toString . | regexQuoteMeta)) }}
-  {{- if or $hasTls ($values.auth).secretName }}
-    {{- fail "config.moldau.http.security would lock out the probes or the PodMonitor; remove it, and limit port 9644 by networkPolicy.monitoring" }}
   {{- end }}
 {{- end }}
 

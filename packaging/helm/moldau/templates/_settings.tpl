@@ -26,6 +26,10 @@ moldau.metrics.kafka.names: true
 {{- end }}
 
 {{- if or $values.tls.secretName $externalTls ($values.auth).secretName }}
+{{- if not (hasKey ($values.config | default dict) "listener.security.protocol.map") }}
+# Also on controllers, whose own listener admits only nodes.
+moldau.http.security: CLIENTS
+{{- end }}
 config.providers: dir
 config.providers.dir.class: org.apache.kafka.common.config.provider.DirectoryConfigProvider
 {{- end }}
@@ -56,9 +60,9 @@ sasl.mechanism.controller.protocol: PLAIN
 listener.name.controller.plain.sasl.jaas.config: ${dir:/run/moldau:nodes.jaas}
 {{- if .pool.isBroker }}
 listener.name.nodes.plain.sasl.jaas.config: ${dir:/run/moldau:nodes.jaas}
+{{- end }}
 listener.name.clients.sasl.enabled.mechanisms: SCRAM-SHA-512,SCRAM-SHA-256,PLAIN
 listener.name.clients.plain.sasl.jaas.config: ${dir:/run/moldau:clients.jaas}
-{{- end }}
 {{- if $external }}
 listener.name.external.sasl.enabled.mechanisms: SCRAM-SHA-512,SCRAM-SHA-256
 {{- end }}

@@ -1,6 +1,16 @@
 {{- $monitoring := .Values.monitoring | default dict }}
 {{- $labels := merge (include "moldau.labels" . | fromYaml) ($monitoring.labels | default dict) }}
 {{- if $monitoring.podMonitor }}
+{{- if (.Values.auth).secretName }}
+---
+# The Prometheus operator reads a user's name only from a secret.
+apiVersion: v1
+kind: Secret
+metadata:
+  name: {{ .Release.Name }}-metrics-user
+  labels: {{- include "moldau.labels" . | nindent 4 }}
+data: {username: {{ b64enc "metrics" }}}
+{{- end }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
@@ -13,6 +23,17 @@ spec:
     - port: http
       path: /metrics
       interval: {{ $monitoring.interval | default "30s" }}
+      {{- with .Values.tls.secretName }}
+      scheme: https
+      tlsConfig:
+        ca: {secret: {name: {{ quote . }}, key: ca.crt}}
+        serverName: {{ quote $.Release.Name }}
+      {{- end }}
+      {{- with (.Values.auth).secretName }}
+      basicAuth:
+        username: {name: {{ $.Release.Name }}-metrics-user, key: username}
+        password: {name: {{ quote . }}, key: metrics-password}
+      {{- end }}
       relabelings:
         # The alerts and the dashboard select this job. A pod's name outlasts its address.
         - {action: replace, targetLabel: job, replacement: moldau}

@@ -80,6 +80,10 @@ spec:
             - name: KAFKA_CFG_MOLDAU_TABLES_CATALOG_CREDENTIAL
               valueFrom: {secretKeyRef: {name: {{ quote .Values.tables.secretName }}, key: credential}}
             {{- end }}
+            {{- with (.Values.auth).secretName }}
+            - name: KAFKA_CFG_MOLDAU_METRICS_PASSWORD
+              valueFrom: {secretKeyRef: {name: {{ quote . }}, key: metrics-password, optional: true}}
+            {{- end }}
             {{- range .Values.extraEnv }}
             - {{ toJson . }}
             {{- end }}
