@@ -81,6 +81,8 @@ class ApiService final : public net::Service {
         return identify_peer(shell_, peer, subject);
     }
 
+    std::string revocation(net::Peer& peer) override { return find_revocation(shell_, peer); }
+
  private:
     const metadata::Image& image() const { return *shell_.node.view(shell_.shard).image; }
 
@@ -217,6 +219,11 @@ runtime::Task<HttpVerdict> ApiServices::check_http(HttpCaller caller) {
 runtime::Task<std::expected<HttpIdentity, HttpVerdict>> ApiServices::identify_http(std::string listener,
                                                                                   HttpCaller caller) {
     return identify_http_caller(*shells_.front(), std::move(listener), std::move(caller));
+}
+
+bool ApiServices::has_scram_user(std::string_view principal) const {
+    const Shell& shell = *shells_.front();
+    return is_scram_user(*shell.node.login_image(shell.shard), principal);
 }
 
 void ApiServices::set_record_checker(unsigned index, RecordChecker& checker) {

@@ -29,8 +29,13 @@ Task<std::optional<http::Principal>> NodeUsers::log_in(http::Caller caller) {
     if (security_.settings.find(listener_) == nullptr) co_return http::Principal{.host = host};
     const std::string key = security::hash(
         security::Digest::sha256, fmt::format("{}\n{}\n{}", host, caller.authorization, caller.subject.value_or("")));
-    if (const auto known = logins_.find(key); known != logins_.end() && home_.now() < known->second.expires_at)
-        co_return known->second.principal;
+    if (const auto known = logins_.find(key); known != logins_.end() && home_.now() < known->second.expires_at) {
+        const http::Principal cached = known->second.principal;
+        if (!security::parse_scram_mechanism(cached.mechanism)) co_return cached;
+        const bool exists =
+            co_await runtime::call_on(home_, first_, [&] { return services_.has_scram_user(cached.name); });
+        if (exists) co_return cached;
+    }
     const auto identity = co_await runtime::run_on(home_, first_, [&] {
         return services_.identify_http(listener_, {caller.address, caller.subject, caller.authorization});
     });

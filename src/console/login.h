@@ -34,7 +34,7 @@ class Login final : public client::Connector, public std::enable_shared_from_thi
     Lease reuse_session();
     void give_back(Lease lease);
     /// Closes idle sessions that are too old. Brokers check a password only when a connection is made, so this limits
-    /// how long a deleted user has access.
+    /// how long a former password gives access.
     void close_old_sessions();
     void close_idle_sessions() { idle_.clear(); }
     bool has_idle_sessions() const { return !idle_.empty(); }

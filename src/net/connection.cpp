@@ -6,6 +6,7 @@
 #include <moldau/base/log.h>
 #include <moldau/metrics/shard_metrics.h>
 #include <moldau/net/request_header.h>
+#include <moldau/protocol/messages/alter_user_scram_credentials.h>
 #include <moldau/runtime/disk.h>
 
 namespace moldau::net {
@@ -331,6 +332,10 @@ void Connection::begin_requests() {
         peer_.has_next_request = core_.has_waiting_request();
         if (peer_.has_next_request && peer_.on_next_request) std::exchange(peer_.on_next_request, {})();
         if (!next) break;
+        if (const std::string reason = revocation(); !reason.empty()) {
+            refuse(reason);
+            break;
+        }
         next->request.peer = &peer_;
         peer_.activity.on_request(next->request.client_id, now);
         const Begun request{.sequence = next->sequence, .at = now, .api_key = next->request.api_key};
@@ -350,10 +355,18 @@ void Connection::on_answer(const Begun& request, Response answer) {
     if (closed_) return;
     if (!core_.has_output()) last_write_ = now;
     follow_service(now);
+    // A user who deletes the own account still learns the outcome.
+    if (request.api_key != protocol::AlterUserScramCredentialsRequest::api_key)
+        if (std::string reason = revocation(); !reason.empty())
+            answer = {.pieces = {}, .close = true, .close_reason = std::move(reason)};
     core_.on_answer(request.sequence, std::move(answer));
     begin_requests();
     if (core_.has_output() || !core_.input_is_open()) writer_wake_.notify_all();
     wake_reader();
+}
+
+std::string Connection::revocation() {
+    return peer_.has_revocable_login ? shared_->service.revocation(peer_) : std::string();
 }
 
 void Connection::wake_reader() {
@@ -510,7 +523,10 @@ std::string_view Connection::overdue() const {
 }
 
 void Connection::arm_timer() {
-    const TimePoint next = std::min({deadline(), trial_end_, login_end_});
+    // At whole seconds, so that an idle shard wakes once for all its connections.
+    if (peer_.has_revocable_login && login_check_at_ == never)
+        login_check_at_ = std::chrono::floor<std::chrono::seconds>(shared_->shard.now()) + std::chrono::seconds(1);
+    const TimePoint next = std::min({deadline(), trial_end_, login_end_, login_check_at_});
     if (closed_ || next >= timer_.deadline) return;
     runtime::TimerQueue& timers = shared_->shard.timers();
     timers.cancel(timer_);
@@ -522,6 +538,8 @@ void Connection::on_timer() {
     if (shared_->shard.now() >= trial_end_) return reject();
     if (shared_->shard.now() >= login_end_)
         return refuse("it has not finished TLS and the login within moldau.login.timeout.ms");
+    login_check_at_ = never;
+    if (const std::string reason = revocation(); !reason.empty()) return refuse(reason);
     if (shared_->shard.now() >= deadline()) {
         if (const std::string_view reason = overdue(); !reason.empty()) return close(reason);
         // Nobody waits for what it holds: it has another window.

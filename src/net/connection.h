@@ -68,6 +68,8 @@ class Connection : public std::enable_shared_from_this<Connection> {
     void refuse(std::string_view reason);
     /// Obeys the framing and the pause that the service has set in `peer_`.
     void follow_service(runtime::TimePoint now);
+    /// Returns why the peer's login is no longer valid; else an empty text.
+    std::string revocation();
     void choose_budget();
     void resume();
     /// Treats the peer as a node or as a client, once its first header has arrived.
@@ -121,6 +123,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
     std::size_t uncounted_bytes_ = 0;  // received before the first header was complete
     runtime::TimePoint trial_end_ = runtime::never;
     runtime::TimePoint login_end_ = runtime::never;
+    runtime::TimePoint login_check_at_ = runtime::never;  // when the timer next asks for a revocation
     bool is_throttled_ = false;
     bool is_draining_ = false;
     runtime::TimerQueue::Id resume_timer_;

@@ -205,7 +205,7 @@ class SecuredNodeTest(unittest.TestCase):
         self.assertTrue(self.logs_in(file))
         self.admin("user delete alice")
         self.assertFalse(self.logs_in(file))
-        self.assertRaisesRegex(wire.Refused, "error 64$", self.create_token, connection)
+        self.assertRaises(OSError, self.create_token, connection)
 
     def test_administrator_expires_any_token(self):
         (first, first_file), (second, second_file) = (self.create_token(self.connect()) for _ in range(2))

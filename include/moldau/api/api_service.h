@@ -42,10 +42,12 @@ class ApiServices {
     void set_balancer(BalancePort& balancer);
     void set_tables(TablePort& tables);
 
-    /// Decides whether a client of the HTTP listener may describe the cluster. On the first of the shards.
+    /// Decides whether a client of the HTTP listener may read the metrics. On the first of the shards.
     runtime::Task<HttpVerdict> check_http(HttpCaller caller);
     /// Returns the principal of an HTTP client by the rules of a listener. On the first of the shards.
     runtime::Task<std::expected<HttpIdentity, HttpVerdict>> identify_http(std::string listener, HttpCaller caller);
+    /// Returns whether a principal has a SCRAM password. On the first of the shards.
+    bool has_scram_user(std::string_view principal) const;
     /// Returns the authorizer of the first of the shards, for use on it.
     Authorizer& first_authorizer();
     /// Returns the metrics that clients have pushed; null without an HTTP listener. For the first of the shards.

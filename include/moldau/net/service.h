@@ -44,6 +44,7 @@ struct Peer {
 
     // Set by the service, and obeyed by the connection.
     Framing framing = Framing::requests;
+    bool has_revocable_login = false;                             ///< Service::revocation() applies
     runtime::TimePoint paused_until = runtime::TimePoint::min();  ///< no request begins before
 
     /// When the last Fetch was answered. A follower has built its next one later.
@@ -133,6 +134,10 @@ class Service {
     };
     /// Returns how long a new connection has to wait because of a quota.
     virtual Holdup on_connection(const Peer& /*peer*/) { return {}; }
+
+    /// Returns why the login of `peer` is no longer valid; else an empty text. The connection asks before each request,
+    /// before each response and once a second, and then closes. Requires: Peer::has_revocable_login.
+    virtual std::string revocation(Peer& /*peer*/) { return {}; }
 
     /// Called before the first request, after the handshake of TLS. `subject`: of the client's verified certificate, or
     /// why the handshake has failed. An error closes the connection.

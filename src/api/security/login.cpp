@@ -28,6 +28,8 @@ struct LoginState final : net::PeerState {
     runtime::TimePoint exchange_end{};
     bool has_logged_in = false;
     runtime::TimePoint session_end = runtime::never;
+    std::string token_id;            ///< of the delegation token with which it has logged in, if any
+    std::optional<Offset> valid_at;  ///< the metadata that was last found to have its user or token
 };
 
 LoginState& login_of(const net::Request& request) {
@@ -87,7 +89,12 @@ std::int64_t begin_session(Shell& shell, net::Peer& peer, LoginState& login, con
     login.session_end =
         lifetime_ms == 0 ? runtime::never : runtime::after(shell.shard.now(), runtime::duration_of_ms(lifetime_ms));
     login.has_logged_in = true;
+    login.token_id = identity.is_token ? login.exchange->user() : "";
+    login.valid_at.reset();
     login.exchange.reset();
+    // Without the links between its nodes, a cluster could not create their user again.
+    peer.has_revocable_login = security::parse_scram_mechanism(login.mechanism) &&
+                               (identity.is_token || identity.principal != login.listener.own_principal);
     peer.principal = identity.principal;
     peer.groups = identity.groups;
     peer.has_token_login = identity.is_token;
@@ -213,14 +220,27 @@ void serve_login(Shell& shell, net::Request request, runtime::Handler<net::Respo
                                         protocol::find_api(request.api_key)->name, name_of(login.listener.protocol))));
 }
 
-bool is_of_deleted_user(const Shell& shell, const net::Peer& peer) {
-    if (!peer.login || peer.has_token_login) return false;
-    if (!security::parse_scram_mechanism(static_cast<const LoginState&>(*peer.login).mechanism)) return false;
-    const auto image = shell.node.login_image(shell.shard);
-    const std::string user = peer.principal.substr(peer.principal.find(':') + 1);
-    return std::ranges::none_of(security::scram_mechanisms, [&](security::ScramMechanism mechanism) {
-        return metadata::find_scram_credential(*image, user, static_cast<std::int8_t>(mechanism)).has_value();
+bool is_scram_user(const metadata::Image& image, std::string_view principal) {
+    const std::string_view user = principal.substr(principal.find(':') + 1);
+    return std::ranges::any_of(security::scram_mechanisms, [&](security::ScramMechanism mechanism) {
+        return metadata::find_scram_credential(image, user, static_cast<std::int8_t>(mechanism)).has_value();
     });
+}
+
+std::string find_revocation(const Shell& shell, net::Peer& peer) {
+    auto& login = static_cast<LoginState&>(*peer.login);
+    const Offset offset = shell.node.view(shell.shard).image->provenance.last_offset;
+    if (login.valid_at == offset) return {};
+    const auto image = shell.node.login_image(shell.shard);
+    if (peer.has_token_login) {
+        const auto token = metadata::find_token(*image, login.token_id);
+        if (!token || token->expiration_timestamp <= shell.shard.clock().wall_time())
+            return fmt::format("the delegation token of {} has expired", peer.principal);
+    } else if (!is_scram_user(*image, peer.principal)) {
+        return fmt::format("{} has been deleted", peer.principal);
+    }
+    login.valid_at = offset;
+    return {};
 }
 
 security::ScramLookup scram_lookup(const Shell& shell) {

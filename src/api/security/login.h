@@ -15,8 +15,10 @@ bool passes_login(Shell& shell, const net::Request& request);
 /// Serves a request that does not pass.
 void serve_login(Shell& shell, net::Request request, runtime::Handler<net::Response> done);
 
-/// Returns whether the peer has logged in with a SCRAM credential of a user who has none any more.
-bool is_of_deleted_user(const Shell& shell, const net::Peer& peer);
+/// Implements net::Service::revocation(): a login by SCRAM ends with its user or its delegation token.
+std::string find_revocation(const Shell& shell, net::Peer& peer);
+/// Returns whether a principal has a password for any mechanism of SCRAM.
+bool is_scram_user(const metadata::Image& image, std::string_view principal);
 
 /// Finds users and tokens in the metadata as the shard has it now.
 security::ScramLookup scram_lookup(const Shell& shell);

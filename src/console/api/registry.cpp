@@ -12,7 +12,7 @@ Reply pass_on(Call& call, http::Method method, std::string target) {
     std::string body = call.input.optional_text("body", std::string::npos).value_or("");
     MOLDAU_CO_CHECK(call.input.check());
     // The registry trusts the principal. Only a broker notices that the user has been deleted.
-    MOLDAU_CO_CHECK(co_await call.session.open());
+    MOLDAU_CO_CHECK(co_await call.session.refresh(std::vector<std::string>()));
     http::Response response = co_await call.registry.call(method, std::move(target), std::move(body));
     response.content_type = "application/json";
     response.headers = {{"Cache-Control", "no-store"}};

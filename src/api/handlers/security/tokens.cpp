@@ -8,7 +8,6 @@
 
 #include "../../api_entry.h"
 #include "../../change_log.h"
-#include "../../security/login.h"
 #include "../controller_call.h"
 #include "security_apis.h"
 
@@ -17,11 +16,9 @@ namespace {
 
 using protocol::ErrorCode;
 
-/// A token must not lead to further tokens, or it would never expire. Nor must the open connection of a deleted
-/// user.
+/// A token must not lead to further tokens, or it would never expire.
 ErrorCode check_token_access(const Call& call) {
-    if (call.peer().has_token_login || call.peer().principal == metadata::anonymous_principal ||
-        is_of_deleted_user(call.shell, call.peer()))
+    if (call.peer().has_token_login || call.peer().principal == metadata::anonymous_principal)
         return ErrorCode::delegation_token_request_not_allowed;
     return call.shell.security->settings.token_secret.empty() ? ErrorCode::delegation_token_auth_disabled
                                                               : ErrorCode::none;
@@ -61,9 +58,6 @@ runtime::Task<net::Response> change_token(Call& call, Request& request) {
     }
     auto answer = co_await decide(call, request, node::ActiveController::default_patience, caller);
     if (!answer) co_return refuse(call.request, {error_of(answer.error()), ""});
-    // The user may have been deleted just before the token was created. Then nobody must learn the token's secret.
-    if (is_creation && is_of_deleted_user(call.shell, call.peer()))
-        co_return refuse(call.request, {ErrorCode::delegation_token_request_not_allowed, ""});
     if (answer->error_code == ErrorCode::none) {
         if constexpr (is_creation)
             subject = fmt::format("{} for {}:{}", answer->token_id, answer->principal_type, answer->principal_name);
