@@ -80,6 +80,19 @@ class SchemasTest(TwoNodes):
         self.b.run("mirror", "alter", "dr", "--without-schemas", "orders", "--execute")
         self.b.wait_for("dr", "orders", high_watermark=2)
 
+    def test_schema_from_a_failover_takes_no_id_of_the_source_and_goes_back(self):
+        self.order(self.theirs.register("orders-value", ORDER))
+        unmirrored = self.theirs.register("people-value", PERSON)
+        self.mirror("orders")
+        self.b.wait_for("dr", "orders", high_watermark=1)
+        self.b.run("mirror", "failover", "dr", "--execute")
+        self.assertGreater(self.ours.register("orders-value", avro_record("Order", "price")), unmirrored)
+        self.b.run("produce", "orders", "--schema", "--registry", self.ours.url, stdin='{"price":7}\n')
+        self.a.run("mirror", "rejoin", "back", "--source", self.b.bootstrap, "--topics", "orders", "--execute")
+        self.a.wait_for("back", "orders", high_watermark=2)
+        decoded = self.a.run("consume", "orders", "--from-beginning", "-e", "--decode", "--registry", self.theirs.url)
+        self.assertEqual(decoded.split(), ['{"price":1,"count":2}', '{"price":7}'])
+
     def test_mirror_of_all_topics_adds_all_schemas_to_a_registry_of_its_own(self):
         for registry in (self.ours, self.theirs):
             registry.register("people-value", PERSON)

@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <map>
+#include <ranges>
 #include <set>
 
 #include <fmt/ranges.h>
@@ -76,6 +77,10 @@ class Merger {
                     name == highest_id_subject && earlier_.highest_id(context) > present_.highest_id(context))
                     append(highest_id_record(context, earlier_.highest_id(context),
                                              std::max(earlier_.id_floor(context), present_.id_floor(context))));
+        // Reserve the ids of unwanted subjects. Otherwise a later merge in either direction would find them taken.
+        for (const auto& [context, id] : std::views::keys(ids_))
+            if (const SchemaId floor = earlier_.id_floor(context); floor > present_.highest_id(context))
+                append(highest_id_record(context, floor, floor));
         for (auto& [name, id] : ids_) merge_.ids.push_back(std::move(id));
         return std::move(merge_);
     }
