@@ -385,6 +385,11 @@ ApiError add_partitions_to(const TopicControl& control, const metadata::TopicRul
                 fmt::format("The topic {} currently has {} partition(s); {} would not be an increase.", topic->name,
                             before, request.count)};
     }
+    if (topic->name == metadata::registry_topic) {
+        return {ErrorCode::invalid_partitions,
+                fmt::format("The partition count of {} cannot change. A schema registry needs exactly one partition.",
+                            topic->name)};
+    }
     if (auto error = check_rules(rules, {.name = topic->name, .partitions = request.count}); error.is_error())
         return error;
     const std::int32_t additional = request.count - before;

@@ -177,6 +177,14 @@ class RegistryTest(Case):
         self.assertIn("ids up to 2", done.stderr)
         self.assertEqual(self.registry.register("C", avro_record("C")), 3)
 
+    def test_topic_gets_no_second_partition(self):
+        first = self.registry.register("a", '"int"')
+        grown = cli(self.broker, "topic", "alter", "_schemas", "--partitions", "3")
+        self.broker.stop()
+        self.broker.start()
+        self.assertEqual(self.registry.register("b", '"long"'), first + 1)
+        self.assertIn("exactly one partition", grown.stderr)
+
     def test_topic_is_deleted_only_once_its_protection_is_lifted(self):
         self.create_schemas_topic("compact")
         self.registry.register("s", avro_record("R"))
