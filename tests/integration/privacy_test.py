@@ -120,6 +120,12 @@ class DeletedUserTest(WithDirectory):
         self.assertIn(b"later", other.fetch("orders", 0, 0))
         integration.wait_for_log(self.broker, "User:bob has been deleted")
 
+    def test_recreated_user_does_not_inherit_connections(self):
+        old = self.connect()
+        self.admin("user", "delete", "bob")
+        self.set_password("create", "bob", "new")
+        self.assertRaises(ConnectionError, old.fetch, "orders", 0, 0)
+
     def test_user_learns_that_the_own_deletion_has_worked(self):
         file = self.login_file("bob", "b", "SCRAM-SHA-256")
         self.assertEqual(cli(self.broker, "user", "delete", "bob", "--command-config", file).returncode, 0)

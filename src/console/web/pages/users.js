@@ -32,7 +32,7 @@ export function usersPage({ signal }) {
   /** @param {User} user */
   const remove = ({ name }) => confirmDialog({
     title: `Delete user ${name}?`,
-    text: 'The user can no longer log in, even with a delegation token. Open connections and the ACLs for this name stay.',
+    text: 'The user can no longer log in, even with a delegation token. Open connections end. The ACLs for this name stay.',
     confirm: 'Delete the user',
     async submit() {
       await post('user/delete', { name });
