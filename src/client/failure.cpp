@@ -84,7 +84,9 @@ Failure failure_of(ErrorCode error, std::string_view what, const std::optional<p
                    Advisor advisor) {
     std::string text = fmt::format("{}: {}", what, reason_of(error, message));
     if (error == ErrorCode::topic_already_exists) text += advisor(Cause::topic_exists);
-    if (error == ErrorCode::invalid_replication_factor) text += advisor(Cause::invalid_replication_factor);
+    // The same code also rejects a move that leaves too few replicas, and its message then has the remedy.
+    if (error == ErrorCode::invalid_replication_factor && !text.contains("min.insync.replicas"))
+        text += advisor(Cause::invalid_replication_factor);
     if (error == ErrorCode::message_too_large) text += advisor(Cause::batch_too_large);
     return {failure_kind_of(error), std::move(text), protocol::is_retriable(error)};
 }
