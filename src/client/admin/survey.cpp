@@ -233,8 +233,11 @@ Task<Outcome<>> survey_topics(Session& session, ClusterState& state) {
     std::vector<std::string> names;
     names.reserve(state.metadata.topics.size());
     for (const auto& [name, topic] : state.metadata.topics) names.push_back(name);
-    CLI_CO_TRY(targets, co_await fetch_replication_targets(session, std::move(names)));
-    state.targets = std::move(targets);
+    Outcome<ReplicationTargets> targets = co_await fetch_replication_targets(session, std::move(names));
+    if (!targets && targets.error().code == FailureKind::denied)
+        targets.error().message += ". The health check needs DescribeConfigs on all topics";
+    if (!targets) co_return std::unexpected(std::move(targets).error());
+    state.targets = *std::move(targets);
     co_return Outcome<>();
 }
 
