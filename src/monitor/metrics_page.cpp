@@ -164,7 +164,7 @@ Task<Page> make_metrics_page(const runtime::World& world, runtime::Shard& contro
     add_quorum_metrics(page, quorum);
     if (is_ready) add_broker_counts(page, *view.image);
     if (is_ready && node.controller().is_here()) co_await add_rule_metrics(page, home, *view.image, config);
-    add_partition_metrics(page, partitions);
+    add_partition_metrics(page, partitions, options.is_broker);
     LeaderOffsets leader_offsets;
     if (is_ready)
         leader_offsets = co_await fetch_leader_offsets(home, node.links(home), *view.image, options.id, statuses);

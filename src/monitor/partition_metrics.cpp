@@ -160,7 +160,7 @@ Task<Numbers> read_partitions(runtime::Shard& home, node::View view, NodeId self
     co_return numbers;
 }
 
-void add_partition_metrics(Page& page, const Numbers& numbers) {
+void add_partition_metrics(Page& page, const Numbers& numbers, bool is_broker) {
     using replication::PartitionTraffic;
     page.add("moldau_topics", Type::gauge, "Topics of the cluster.", numbers->topics.size());
     page.add("moldau_partitions", Type::gauge, "Partitions that are open on this node.", numbers->partitions.size());
@@ -181,6 +181,8 @@ void add_partition_metrics(Page& page, const Numbers& numbers) {
              "Partitions that this node leads in place of their preferred leader.", numbers->not_preferred);
     page.add("moldau_moving_partitions", Type::gauge, "Partitions that this node leads and that are being reassigned.",
              numbers->moving);
+    // A controller has no traffic, and may have no listener with a login that would guard the names of topics.
+    if (!is_broker) return;
     add_for_topics(page, numbers, "moldau_topic_received_bytes_total", "Bytes of record batches that were appended.",
                    [](const PartitionTraffic& traffic) { return traffic.received_bytes; });
     add_for_topics(page, numbers, "moldau_topic_received_records_total", "Records that were appended.",

@@ -82,6 +82,6 @@ runtime::Task<std::shared_ptr<const PartitionNumbers>> read_partitions(
     runtime::Shard& home, node::View view, NodeId self, metadata::ConfigView config,
     std::span<const node::DirectoryReport> directories, TrafficTotals& totals);
 
-void add_partition_metrics(Page& page, const std::shared_ptr<const PartitionNumbers>& numbers);
+void add_partition_metrics(Page& page, const std::shared_ptr<const PartitionNumbers>& numbers, bool is_broker);
 
 }  // namespace moldau::monitor

@@ -2,6 +2,7 @@
 """No verdict on the whole cluster comes from the topics that one user may describe."""
 
 import json
+import re
 import tempfile
 import unittest
 
@@ -9,6 +10,7 @@ from teams_test import SaslCluster  # It makes the modules of tests/lib known.
 
 # isort: split
 import console_api
+import prometheus
 import secured
 from mirrors import Site
 from processes import wait_until
@@ -58,11 +60,21 @@ class HiddenTopicsTest(unittest.TestCase):
         self.assertIn("'hidden' and 1 more, which no broker leads", self.admin.rejects("cluster", "drain", 2))
         self.assertIn("could not check", ops.attempt("cluster", "unregister", 2).stderr)
 
+    def test_controller_without_a_login_shows_no_names_in_its_metrics(self):
+        settings = {"moldau.http.listener": "127.0.0.1:0", "moldau.metrics.kafka.names": "true"}
+        self.start(["controller", "broker"], **settings)
+        self.admin.run("topic", "create", "salaries")
+        address = re.search(r"metrics on http://(.*)/metrics", self.cluster.node(1).log_path.read_text())[1]
+        wait_until(lambda: "\nmoldau_topics 1\n" in prometheus.read_page(address), "the topic at the controller")
+        self.assertNotIn("salaries", prometheus.read_page(address))
+
     def test_rights_must_cover_the_topics_that_exist(self):
         self.start(["broker,controller"])
         self.admin.run("topic", "create", "shop-a", "shop-secret-b")
         self.grant("watchers", "Describe", "--cluster")
-        self.grant("watchers", "Describe,DescribeConfigs,Read", "--topic", "*")
+        self.grant("watchers", "Describe", "--topic", "*")
+        self.assertIn("needs DescribeConfigs on all topics", self.member_of("watchers").rejects("cluster", "health"))
+        self.grant("watchers", "DescribeConfigs,Read", "--topic", "*")
         self.grant("shop", "All", "--cluster")
         self.grant("shop", "All", "--topic", "shop-*")
         users = [self.member_of("watchers"), self.member_of("shop")]
