@@ -44,12 +44,16 @@ class SecuredNodeTest(unittest.TestCase):
     def alice(self, command, stdin=None):
         return self.cluster.run(*command.split(), config=self.alice_file, stdin=stdin, check=False)
 
-    def connect(self):
-        """Returns a connection on which alice has logged in."""
+    def connect(self, token_file=None):
+        """Returns a connection on which alice has logged in, by her password or a token."""
         connection = self.enterContext(wire.Connection(self.cluster.ports[0]))
         context = ssl.create_default_context(cafile=self.cluster.files / "ca.pem")
         connection.socket = context.wrap_socket(connection.socket, server_hostname="localhost")
-        secured.log_in_by_scram(connection, "alice", self.password)
+        if token_file:
+            login = re.findall(r'username="(.*?)" password="(.*?)"', token_file.read_text())[-1]
+            secured.log_in_by_scram(connection, *login, extensions=",tokenauth=true")
+        else:
+            secured.log_in_by_scram(connection, "alice", self.password)
         return connection
 
     def test_producer_may_write_one_topic_only(self):
@@ -203,8 +207,11 @@ class SecuredNodeTest(unittest.TestCase):
         for mechanism in ("SCRAM-SHA-256", "SCRAM-SHA-512"):
             self.admin(f"user alter alice --mechanism {mechanism} --password-file /dev/stdin", stdin="new")
         self.assertTrue(self.logs_in(file))
+        by_token = self.connect(file)
+        by_token.name_software()
         self.admin("user delete alice")
         self.assertFalse(self.logs_in(file))
+        self.assertRaises(OSError, by_token.name_software)
         self.assertRaises(OSError, self.create_token, connection)
 
     def test_administrator_expires_any_token(self):

@@ -266,10 +266,10 @@ def log_in_by_token(connection, token):
     return lifetime_ms
 
 
-def log_in_by_scram(connection, user, password, final_nonce=None):
+def log_in_by_scram(connection, user, password, final_nonce=None, extensions=""):
     """SCRAM-SHA-256. Returns the whole nonce; `final_nonce` replaces it in the proof."""
     assert shake_hands(connection, "SCRAM-SHA-256") == 0
-    first = f"n={user},r=fixed"
+    first = f"n={user},r=fixed{extensions}"
     challenge = authenticate(connection, f"n,,{first}".encode())[0].decode()
     fields = dict(field.split("=", 1) for field in challenge.split(","))
     salted = hashlib.pbkdf2_hmac("sha256", password.encode(), base64.b64decode(fields["s"]), int(fields["i"]))
