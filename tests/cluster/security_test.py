@@ -197,6 +197,9 @@ class SecurityTest(rig.FaultTest):
                 }
             )
             self.check_records(load.finish())
+            as_node = ("--command-config", admin, "-b", secure_bootstrap)
+            deletion = moldau_broker.run("user", "delete", "node", *as_node, check=False)
+            self.assertIn("The nodes log in as 'node'", deletion.stderr)
 
             cluster.bootstrap, has_listeners = secure_bootstrap, True
             moldau_broker.run("topic", "delete", rig.TOPIC, "-b", secure_bootstrap, "--command-config", admin)

@@ -2,6 +2,7 @@
 
 #include <fmt/ranges.h>
 
+#include <moldau/api/security.h>
 #include <moldau/security/scram.h>
 
 #include "../../api_entry.h"
@@ -13,6 +14,17 @@ namespace moldau::api {
 namespace {
 
 using protocol::ErrorCode;
+
+/// Returns whether this node logs in at other nodes with the credential.
+bool is_own_login(const Call& call, const auto& credential) {
+    const std::string_view mechanism = name_of(static_cast<security::ScramMechanism>(credential.mechanism));
+    const std::string principal = "User:" + credential.name.str();
+    return (call.image().brokers.size() > 1 || !call.shell.node.options().is_controller) &&
+           std::ranges::any_of(call.shell.security->settings.listeners, [&](const auto& each) {
+               const security::ListenerSecurity& listener = each.second;
+               return listener.login && listener.login->name() == mechanism && listener.own_principal == principal;
+           });
+}
 
 runtime::Task<net::Response> alter_scram_credentials(Call& call, protocol::AlterUserScramCredentialsRequest& request) {
     std::map<std::string_view, std::string> changes;  // by user
@@ -31,6 +43,12 @@ runtime::Task<net::Response> alter_scram_credentials(Call& call, protocol::Alter
     };
     if (!call.allows(Operation::alter, ResourceType::cluster, cluster_resource))
         co_return refuse_all(ErrorCode::cluster_authorization_failed, "Cluster authorization failed.");
+    for (const auto& deletion : request.deletions)
+        if (is_own_login(call, deletion))
+            co_return refuse_all(ErrorCode::policy_violation,
+                                 fmt::format("The nodes log in as '{}', and could not reach each other without that "
+                                             "user. Give them another login first.",
+                                             deletion.name));
     auto answer = co_await decide(call, request, node::ActiveController::default_patience);
     if (!answer) co_return refuse_all(error_of(answer.error()), answer.error().message);
     std::vector<std::string> done;
