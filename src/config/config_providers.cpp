@@ -58,6 +58,11 @@ class Resolver {
             const auto variable = parse_variable(text.substr(2, text.size() - 3));
             value.remove_prefix(end + 1);
             if (!variable || !providers_.contains(variable->provider)) {
+                // Anybody who guesses the variable's name would know the password.
+                const ConfigDef* def = find_broker_config(key);
+                if (variable && def != nullptr && def->sensitive())
+                    return fail(Errc::invalid, fmt::format("this secret has a variable whose provider {} does not name",
+                                                           providers_key));
                 result += text;
                 if (variable)
                     warnings.push_back(fmt::format("{}: {} is not replaced: {} names no provider '{}'", key, text,

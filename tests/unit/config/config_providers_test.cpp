@@ -52,6 +52,12 @@ TEST_F(ConfigProviders, AVariableOfAnUnnamedProviderStaysWithAWarning) {
                             "key: ${other:DATA} is not replaced: config.providers names no provider 'other'"});
 }
 
+TEST_F(ConfigProviders, VariableOfAnUnnamedProviderIsNoPassword) {
+    settings["moldau.metrics.password"] = "${other:DATA}";
+    EXPECT_EQ(refusal_of("x"),
+              "moldau.metrics.password: this secret has a variable whose provider config.providers does not name");
+}
+
 TEST_F(ConfigProviders, WhatCannotBeProvidedIsNamed) {
     EXPECT_EQ(refusal_of("${env:NONE}"), "key: ${env:NONE}: the environment has no variable NONE");
     EXPECT_TRUE(refusal_of("${env:path:DATA}").contains("has no path; write ${env:DATA}"));
