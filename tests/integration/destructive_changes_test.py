@@ -13,10 +13,13 @@ import tables_test
 import console_api
 import iceberg_tables as tables
 import wire
+from cluster import BareCluster
+from mirrors import Site
 from schema_registry import avro_record
 
 DELETE_TOPICS, DELETE_RECORDS, ALTER_CONFIGS, INCREMENTAL_ALTER_CONFIGS = 20, 21, 33, 44
-POLICY_VIOLATION = 44
+ALTER_PARTITION_REASSIGNMENTS = 45
+INVALID_REPLICATION_FACTOR, POLICY_VIOLATION = 38, 44
 TOPIC = b"\2"
 SET, DELETE = b"\0", b"\1"
 TIMEOUT = struct.pack(">i", 30_000)
@@ -35,7 +38,7 @@ def succeeds(console, path, **body):
 
 def has_no_error(response, position):
     (code,) = struct.unpack_from(">h", response, position)
-    assert code in (0, POLICY_VIOLATION), f"error {code} is no refusal by a guard"
+    assert code in (0, INVALID_REPLICATION_FACTOR, POLICY_VIOLATION), f"error {code} is no refusal by a guard"
     return code == 0
 
 
@@ -104,6 +107,32 @@ class Setting:
         return has_no_error(test.connection.call(api_key, 0, body), 8)
 
 
+class MoveToOneBroker:
+    """Each client says that it wants fewer replicas, if it can."""
+
+    def command(self, test, topic):
+        words = ("partition", "move", topic, "--replicas", 1, "--fewer-replicas", "--execute")
+        return test.site.attempt(*words).returncode == 0
+
+    def console(self, test, topic):
+        moves = [{"topic": topic, "partition": 0, "to": [1]}]
+        return succeeds(test.console, "moves/start", moves=moves, fewer_replicas=True)
+
+    def new_api(self, test, topic):
+        return self.send(test, topic, allows_another_factor=b"\1")
+
+    def legacy_api(self, test, topic):
+        return self.send(test, topic, allows_another_factor=b"")
+
+    def send(self, test, topic, allows_another_factor):
+        version = len(allows_another_factor)
+        partition = struct.pack(">i", 0) + wire.compact_array([struct.pack(">i", 1)]) + NO_TAGS
+        entry = wire.compact_text(topic) + wire.compact_array([partition]) + NO_TAGS
+        body = NO_TAGS + TIMEOUT + allows_another_factor + wire.compact_array([entry]) + NO_TAGS
+        response = test.connection.call(ALTER_PARTITION_REASSIGNMENTS, version, body)
+        return has_no_error(response, 14 + version + len(wire.compact_text(topic)))
+
+
 # A subject prepares a topic, for which it may take the proposed name, and returns its name.
 
 
@@ -139,6 +168,12 @@ def stuck_table(test, name):
     return slow_table(test, name, is_stuck=True)
 
 
+def replicated(test, name):
+    test.site.run("topic", "create", name)
+    test.cluster.wait_until_in_sync(name)
+    return name
+
+
 @dataclasses.dataclass
 class Row:
     subject: Callable
@@ -166,9 +201,10 @@ ROWS = {
     "trim_topic_of_stuck_table": Row(stuck_table, Trim()),
     "end_stuck_table": Row(stuck_table, TABLE_OFF),
 }
+CLUSTER_ROWS = {"move_below_the_minimum": Row(replicated, MoveToOneBroker())}
 
 
-class DestructiveChangesTest(tables_test.NodeTest):
+class ByEachClient:
     def describe(self, topic):
         (described,) = self.site.json("topic", "describe", topic)
         return described
@@ -183,7 +219,7 @@ class DestructiveChangesTest(tables_test.NodeTest):
     def test_each_change_has_the_same_result_by_each_client(self):
         self.connection = self.enterContext(wire.Connection(self.node.port))
         self.console = console_api.Console(console_api.url_of(self.node.server))
-        for name, row in ROWS.items():
+        for name, row in self.rows.items():
             for client in CLIENTS:
                 with self.subTest(change=name, client=client):
                     topic = row.subject(self, f"{name}_{client}")
@@ -193,6 +229,18 @@ class DestructiveChangesTest(tables_test.NodeTest):
                         self.assertEqual(tables.row_count(self.lake, topic), RECORDS)
                     else:
                         self.assertEqual(self.state(topic), before)
+
+
+class SingleNodeTest(ByEachClient, tables_test.NodeTest):
+    rows = ROWS
+
+
+class ClusterTest(ByEachClient, unittest.TestCase):
+    rows = CLUSTER_ROWS
+
+    def setUp(self):
+        self.cluster = self.enterContext(BareCluster(overrides={"moldau.console.listener": console_api.ANY_PORT}))
+        self.node, self.site = self.cluster.node(1), Site(self.cluster.bootstrap)
 
 
 if __name__ == "__main__":
