@@ -42,8 +42,8 @@ Task<void> ask(Session& session, NodeId leader, PartitionOffsets& wanted, Failur
             if (result.error_code == ErrorCode::policy_violation)
                 failures[partition].message +=
                     "; the topic must not have moldau.protected=true, its cleanup.policy must include delete, it must "
-                    "not be a mirror's read-only copy, and its table must have the records ('moldau table describe'; "
-                    "'moldau topic trim --accept-loss' gives them up)";
+                    "not be a mirror's read-only copy, and its table must have the records; 'moldau topic trim "
+                    "--accept-loss' gives up those that a table lacks";
         }
     }
 }
