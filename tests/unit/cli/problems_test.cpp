@@ -91,7 +91,8 @@ TEST_F(ProblemsTest, StoppedBrokerIsNamedBeforeItsPartitions) {
     add(partition(2, {2, 3}, {2}, {3}));
     add(partition(-1, {3}, {3}, {3}));
     EXPECT_EQ(kinds(),
-              (Kinds{"broker-fenced", "partition-offline", "partition-under-min-isr", "partition-under-replicated"}));
+              (Kinds{"broker-fenced", "partition-offline", "partition-under-min-isr", "partition-under-replicated",
+                     "topic-unreplicated"}));
     const auto found = problems();
     EXPECT_EQ(found[1].partitions, (std::vector<TopicPartition>{{"t", 3}}));
     EXPECT_EQ(found[1].nodes, std::vector{NodeId(3)});
@@ -109,19 +110,19 @@ TEST_F(ProblemsTest, ReplicaThatLagsOnARunningBrokerIsLookedAtThere) {
 }
 
 /// A partition with fewer replicas than min.insync.replicas accepts records once all of them are in sync.
-TEST_F(ProblemsTest, FewReplicasInSyncAreNoProblemIfThereAreNoMore) {
+TEST_F(ProblemsTest, SingleReplicaIsNamedButIsNotBelowTheMinimum) {
     add(partition(1, {1}, {1}));
-    EXPECT_EQ(kinds(), Kinds{});
+    EXPECT_EQ(kinds(), Kinds{"topic-unreplicated"});
 }
 
-TEST_F(ProblemsTest, CommittedOffsetsWithASingleReplicaAreToldFromThreeBrokersOn) {
+TEST_F(ProblemsTest, CommittedOffsetsWithASingleReplicaHaveTheirOwnKindFromThreeBrokersOn) {
     auto& offsets = cluster.topics["__consumer_offsets"].partitions;
     offsets.emplace(0, partition(1, {1}, {1}));
     offsets.emplace(1, partition(1, {1, 2}, {1, 2}));
     ASSERT_EQ(kinds(), Kinds{"offsets-unreplicated"});
     EXPECT_EQ(problems().front().partitions, (std::vector<TopicPartition>{{"__consumer_offsets", 0}}));
     brokers.by_id.erase(NodeId(3));
-    EXPECT_EQ(kinds(), Kinds{});
+    EXPECT_EQ(kinds(), Kinds{"topic-unreplicated"});
 }
 
 TEST_F(ProblemsTest, TransactionStateWithASingleReplicaIsReported) {

@@ -75,9 +75,11 @@ TEST_F(Reassignments, PartitionNamedTwiceGetsTheLastTarget) {
 
 TEST_F(Reassignments, RemovedReplicaIsNoEligibleLeader) {
     cluster_.use_eligible_leaders();
+    cluster_.change_isr("events", 0, {1, 2});
+    EXPECT_EQ(reassign({1, 3}), ErrorCode::none);
     cluster_.set_topic_config("events", "min.insync.replicas", "3");
-    EXPECT_EQ(reassign({1, 2}), ErrorCode::none);
-    expect_replicas({1, 2}, {}, {});
+    EXPECT_EQ(cluster_.change_isr("events", 0, {1, 2, 3}).error_code, ErrorCode::none);
+    expect_replicas({1, 3}, {}, {});
     EXPECT_TRUE(partition().elr.empty());
 }
 
