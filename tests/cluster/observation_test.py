@@ -141,7 +141,7 @@ class ObservationTest(unittest.TestCase):
             wait_until(lambda: cluster.wait_for_leader("t") is leader, "the other replica as the leader")
             leader.pause()
             follower.start()
-            wait_for_probe(follower, 503, "not in sync: t-0")
+            wait_for_probe(follower, 503, "not in sync: 1")
             leader.kill()
             wait_for_probe(follower, 200, "in sync")
             self.assertIn("offline", run("topic", "describe", "t", "-b", address(follower)).stdout)
