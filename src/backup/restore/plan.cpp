@@ -140,7 +140,7 @@ void keep_effective_settings(const RestoreOptions& options, const Target& target
         if (!value || is_inherited || options.settings.contains(key)) continue;
         for (auto& [name, topic] : plan.topics) {
             if (topic.state.config.contains(key) || (!known && !topic.has_records())) continue;
-            topic.state.config[key] = {*value};
+            topic.state.config[key] = {value};
             if (!known && !target.cluster.topics.contains(name)) unlimited.insert(name);
         }
     }
