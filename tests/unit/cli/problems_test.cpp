@@ -90,9 +90,8 @@ TEST_F(ProblemsTest, StoppedBrokerIsNamedBeforeItsPartitions) {
     add(partition(1, {1, 2, 3}, {1, 2}, {3}));
     add(partition(2, {2, 3}, {2}, {3}));
     add(partition(-1, {3}, {3}, {3}));
-    EXPECT_EQ(kinds(),
-              (Kinds{"broker-fenced", "partition-offline", "partition-under-min-isr", "partition-under-replicated",
-                     "topic-unreplicated"}));
+    EXPECT_EQ(kinds(), (Kinds{"broker-fenced", "partition-offline", "partition-under-min-isr",
+                              "partition-under-replicated", "topic-unreplicated"}));
     const auto found = problems();
     EXPECT_EQ(found[1].partitions, (std::vector<TopicPartition>{{"t", 3}}));
     EXPECT_EQ(found[1].nodes, std::vector{NodeId(3)});
