@@ -214,7 +214,9 @@ class StoreTest(unittest.TestCase):
         self.assertEqual(new.read("t", "-f", "%o:%s\n"), [f"{at}:{self.RECORDS[at]}" for at in range(500, 2000)])
         self.assertEqual(new.run("consume", "t", "--group", self.GROUP, "-e").split(), self.RECORDS[700:])
         self.assertEqual(registry.schema(schema_id), schema)
-        self.assertEqual([line for line in new.run("export").splitlines() if "mirror" not in line], expected)
+        exported = [line for line in new.run("export").splitlines() if "mirror" not in line]
+        exported.remove("      retention.ms: -1")  # The backup lacks its cluster's defaults.
+        self.assertEqual(exported, expected)
 
     def test_store_with_backups_of_both_releases_is_restored(self):
         def back_up(end):
