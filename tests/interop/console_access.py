@@ -140,7 +140,6 @@ class AccessPages:
         shop.run("acl", "revoke", "alice", "--topic", "orders", "--operation", "Read")
         page.see("The tail has ended.", DENIED)
         shop.run("user", "delete", "alice")
-        page.click("Search")
         page.see("Your login has ended.")
 
     def test_token_login_read_only_and_a_lost_node(self):

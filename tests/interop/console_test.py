@@ -103,7 +103,7 @@ class ConsoleTest(AccessPages, GroupPages, RecordPages, unittest.TestCase):
             page.open()
             first_points = page.wait(lambda: page.charts().get("Records"), "the chart after a reload")
             self.assertGreater(len(first_points), 2)
-        self.shop.run("topic", "create", "lone", "--replica-assignment", "1,3")
+        self.shop.run("topic", "create", "lone", "--replica-assignment", "1,3", "--config", "min.insync.replicas=1")
         self.addCleanup(self.shop.run, "topic", "delete", "lone")
         self.shop.run("group", "reset-offsets", "lone", "--topic", "lone", "--to-earliest", "--execute")
         self.addCleanup(self.shop.run, "group", "delete", "lone")
@@ -170,7 +170,7 @@ class ConsoleTest(AccessPages, GroupPages, RecordPages, unittest.TestCase):
 
     def test_lost_quorum_shows_dead_brokers_and_their_topics(self):
         page, shop, cluster = self.page, self.shop, self.shop.cluster
-        shop.run("topic", "create", "stranded", "--replica-assignment", "2")
+        shop.run("topic", "create", "stranded", "--replica-assignment", "2", "--config", "min.insync.replicas=1")
         self.addCleanup(shop.run, "topic", "delete", "stranded")
         page.open()
         page.see("The cluster is healthy.")
