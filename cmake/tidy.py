@@ -20,6 +20,7 @@ import sys
 ROOT = pathlib.Path(__file__).resolve().parents[1]
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "moldau" / "tidy"
 TIDY = "clang-tidy-22"
+CORES = len(os.sched_getaffinity(0))
 
 Unit = dict[str, str]  # an entry of compile_commands.json
 
@@ -55,16 +56,24 @@ def run_tidy(build: str, chosen: set[str], source: str) -> bool:
     return subprocess.run(command, check=False).returncode == 0
 
 
-def changed_since(commit: str) -> set[str]:
-    """Returns the files that differ from `commit`, committed or not."""
-    names = subprocess.check_output(["git", "diff", "--name-only", "--no-renames", commit], cwd=ROOT, text=True)
-    return {str(ROOT / name) for name in names.splitlines()}
+def choose_units(commands: list[Unit], chosen: set[str]) -> list[tuple[Unit, set[str]]]:
+    """Returns the units of the chosen sources with their inputs, and further ones until each header is in one."""
+    own = [unit for unit in commands if sources_of(unit) & chosen]
+    with concurrent.futures.ThreadPoolExecutor(CORES) as threads:
+        units = list(zip(own, threads.map(inputs_of, own), strict=True))
+    headers = {path for path in chosen if path.endswith(".h")}.difference(*(paths for _, paths in units))
+    for unit in commands:
+        # Only a unit of the header's own module is likely to read it.
+        modules = {part for source in sources_of(unit) for part in pathlib.Path(source).parent.parts[-2:]}
+        if unit not in own and any(pathlib.Path(header).parent.name in modules for header in headers):
+            paths = inputs_of(unit)
+            if headers & paths:
+                units.append((unit, paths))
+                headers -= paths
+    return units
 
 
-def check_unit(build: str, chosen: set[str], changed: set[str] | None, settings: str, unit: Unit) -> bool:
-    paths = inputs_of(unit)
-    if changed is not None and not paths & changed:
-        return True
+def check_unit(build: str, chosen: set[str], settings: str, unit: Unit, paths: set[str]) -> bool:
     inputs = sorted(f"{file_digest(path)} {path} {path in chosen}" for path in paths)
     mark = CACHE / digest("\n".join([settings, unit["command"], *inputs]).encode())
     if not mark.exists() and not run_tidy(build, chosen, unit["file"]):
@@ -75,31 +84,20 @@ def check_unit(build: str, chosen: set[str], changed: set[str] | None, settings:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--since", metavar="COMMIT", help="only files that have changed since, or whose headers have")
     parser.add_argument("build", help="the directory with compile_commands.json")
-    parser.add_argument("files", nargs="+")
+    parser.add_argument("files", nargs="*")
     arguments = parser.parse_args()
     build = arguments.build
     chosen = {str(ROOT / name) for name in arguments.files}
-    changed = changed_since(arguments.since) if arguments.since else None
-    if changed is not None:
-        # A source that is not linted does not count, although it shares a unit with some that are.
-        changed = {path for path in changed if path in chosen or not path.endswith(".cpp")}
-        # The settings, and the sources of generated headers, concern nearly all files.
-        if any(re.search(r"\.(clang-tidy|kmsg)$|/src/.*(\.proto$|/generator/)", path) for path in changed):
-            changed = None
-    commands = json.loads(pathlib.Path(build, "compile_commands.json").read_text())
-    units = [unit for unit in commands if sources_of(unit) & chosen]
+    units = choose_units(json.loads(pathlib.Path(build, "compile_commands.json").read_text()), chosen)
     # For sources outside this build, such as fuzz targets, clang-tidy guesses the options.
-    others = {path for path in chosen if path.endswith(".cpp")}.difference(*map(sources_of, units))
-    if changed is not None and not any(path.endswith(".h") for path in changed):
-        others &= changed
+    others = {path for path in chosen if path.endswith(".cpp")}.difference(*(sources_of(unit) for unit, _ in units))
     configurations = subprocess.check_output(["git", "ls-files", "*.clang-tidy"], cwd=ROOT, text=True).split()
     version = subprocess.check_output([TIDY, "--version"], text=True).splitlines()[0]
     settings = version + "".join(file_digest(str(ROOT / name)) for name in [__file__, *configurations])
     CACHE.mkdir(parents=True, exist_ok=True)
-    with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as threads:
-        results = [threads.submit(check_unit, build, chosen, changed, settings, unit) for unit in units]
+    with concurrent.futures.ThreadPoolExecutor(CORES) as threads:
+        results = [threads.submit(check_unit, build, chosen, settings, *each) for each in units]
         results += [threads.submit(run_tidy, build, chosen, source) for source in sorted(others)]
     sys.exit(0 if all(result.result() for result in results) else 1)
 
