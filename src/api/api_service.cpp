@@ -221,9 +221,9 @@ runtime::Task<std::expected<HttpIdentity, HttpVerdict>> ApiServices::identify_ht
     return identify_http_caller(*shells_.front(), std::move(listener), std::move(caller));
 }
 
-bool ApiServices::has_scram_user(std::string_view principal) const {
+std::optional<std::int64_t> ApiServices::user_generation(std::string_view principal) const {
     const Shell& shell = *shells_.front();
-    return is_scram_user(*shell.node.login_image(shell.shard), principal);
+    return scram_generation(*shell.node.login_image(shell.shard), principal);
 }
 
 void ApiServices::set_record_checker(unsigned index, RecordChecker& checker) {

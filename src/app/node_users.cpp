@@ -30,20 +30,24 @@ Task<std::optional<http::Principal>> NodeUsers::log_in(http::Caller caller) {
     const std::string key = security::hash(
         security::Digest::sha256, fmt::format("{}\n{}\n{}", host, caller.authorization, caller.subject.value_or("")));
     if (const auto known = logins_.find(key); known != logins_.end() && home_.now() < known->second.expires_at) {
-        const http::Principal cached = known->second.principal;
-        if (!security::parse_scram_mechanism(cached.mechanism)) co_return cached;
-        const bool exists =
-            co_await runtime::call_on(home_, first_, [&] { return services_.has_scram_user(cached.name); });
-        if (exists) co_return cached;
+        const Login cached = known->second;
+        const std::optional<std::int64_t> generation = co_await find_generation(cached.principal);
+        if (generation == cached.generation) co_return cached.principal;
     }
     const auto identity = co_await runtime::run_on(home_, first_, [&] {
         return services_.identify_http(listener_, {caller.address, caller.subject, caller.authorization});
     });
     if (!identity) co_return std::nullopt;
-    if (logins_.size() >= max_cached_logins) logins_.clear();
     const http::Principal principal{identity->principal, host, identity->mechanism, identity->groups};
-    logins_[key] = {principal, home_.now() + login_cache_time};
+    const std::optional<std::int64_t> generation = co_await find_generation(principal);
+    if (logins_.size() >= max_cached_logins) logins_.clear();
+    if (generation) logins_[key] = {principal, home_.now() + login_cache_time, *generation};
     co_return principal;
+}
+
+Task<std::optional<std::int64_t>> NodeUsers::find_generation(http::Principal principal) {
+    if (!security::parse_scram_mechanism(principal.mechanism)) co_return 0;
+    co_return co_await runtime::call_on(home_, first_, [&] { return services_.user_generation(principal.name); });
 }
 
 std::shared_ptr<net::Peer> NodeUsers::peer_of(http::Principal principal) const {

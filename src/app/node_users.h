@@ -24,8 +24,11 @@ class NodeUsers final : public http::Users {
     struct Login {
         http::Principal principal;
         runtime::TimePoint expires_at;
+        std::int64_t generation = 0;
     };
 
+    /// Returns `nullopt` for a deleted user. Only users of SCRAM can be deleted.
+    runtime::Task<std::optional<std::int64_t>> find_generation(http::Principal principal);
     std::shared_ptr<net::Peer> peer_of(http::Principal principal) const;
 
     runtime::Shard& home_;

@@ -322,6 +322,13 @@ Result<> ImageBuilder::apply(const UserScramCredentialRecord& record) {
 template <>
 Result<> ImageBuilder::apply(const RemoveUserScramCredentialRecord& record) {
     image_.scram_credentials.erase(raw_key(record.name, record.mechanism));
+    const auto has_credential = [&](std::int8_t mechanism) {
+        return image_.scram_credentials.find(raw_key(record.name, mechanism)) != nullptr;
+    };
+    if (!has_credential(1) && !has_credential(2)) {
+        const std::int64_t* deletions = image_.user_deletions.find(record.name.str());
+        image_.user_deletions.set(record.name.str(), deletions == nullptr ? 1 : *deletions + 1);
+    }
     delta_.scram_credentials = true;
     return {};
 }

@@ -4,6 +4,7 @@
 import base64
 import http.client
 import http.server
+import itertools
 import os
 import pathlib
 import stat
@@ -121,10 +122,11 @@ class DeletedUserTest(WithDirectory):
         integration.wait_for_log(self.broker, "User:bob has been deleted")
 
     def test_recreated_user_does_not_inherit_connections(self):
-        old = self.connect()
-        self.admin("user", "delete", "bob")
-        self.set_password("create", "bob", "new")
-        self.assertRaises(ConnectionError, old.fetch, "orders", 0, 0)
+        for former, password in itertools.pairwise(("b", "new", "newer")):
+            old = self.connect(password=former)
+            self.admin("user", "delete", "bob")
+            self.set_password("create", "bob", password)
+            self.assertRaises(ConnectionError, old.fetch, "orders", 0, 0)
 
     def test_user_learns_that_the_own_deletion_has_worked(self):
         file = self.login_file("bob", "b", "SCRAM-SHA-256")

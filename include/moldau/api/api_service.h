@@ -46,8 +46,8 @@ class ApiServices {
     runtime::Task<HttpVerdict> check_http(HttpCaller caller);
     /// Returns the principal of an HTTP client by the rules of a listener. On the first of the shards.
     runtime::Task<std::expected<HttpIdentity, HttpVerdict>> identify_http(std::string listener, HttpCaller caller);
-    /// Returns whether a principal has a SCRAM password. On the first of the shards.
-    bool has_scram_user(std::string_view principal) const;
+    /// Returns a number that changes when a SCRAM user is deleted, or created again. On the first of the shards.
+    std::optional<std::int64_t> user_generation(std::string_view principal) const;
     /// Returns the authorizer of the first of the shards, for use on it.
     Authorizer& first_authorizer();
     /// Returns the metrics that clients have pushed; null without an HTTP listener. For the first of the shards.

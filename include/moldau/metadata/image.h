@@ -154,6 +154,9 @@ struct Image {
     RawRecords acls;
     AclIndex acl_index;  ///< derived from `acls`
     RawRecords scram_credentials;
+    /// How often each user has lost the last credential, which tells a recreated user from the former one. Snapshots
+    /// do not keep it, because only open connections need it.
+    PersistentMap<std::string, std::int64_t> user_deletions;
     RawRecords delegation_tokens;
 
     /// 0 when not finalised.

@@ -30,6 +30,7 @@ struct LoginState final : net::PeerState {
     runtime::TimePoint session_end = runtime::never;
     std::string token_id;            ///< of the delegation token with which it has logged in, if any
     std::optional<Offset> valid_at;  ///< the metadata that was last found to have its user or token
+    std::int64_t generation = 0;     ///< scram_generation() of its user at the login
 };
 
 LoginState& login_of(const net::Request& request) {
@@ -91,6 +92,7 @@ std::int64_t begin_session(Shell& shell, net::Peer& peer, LoginState& login, con
     login.has_logged_in = true;
     login.token_id = identity.is_token ? login.exchange->user() : "";
     login.valid_at.reset();
+    login.generation = scram_generation(*shell.node.login_image(shell.shard), identity.principal).value_or(0);
     login.exchange.reset();
     // Without the links between its nodes, a cluster could not create their user again.
     peer.has_revocable_login = security::parse_scram_mechanism(login.mechanism) &&
@@ -220,11 +222,14 @@ void serve_login(Shell& shell, net::Request request, runtime::Handler<net::Respo
                                         protocol::find_api(request.api_key)->name, name_of(login.listener.protocol))));
 }
 
-bool is_scram_user(const metadata::Image& image, std::string_view principal) {
-    const std::string_view user = principal.substr(principal.find(':') + 1);
-    return std::ranges::any_of(security::scram_mechanisms, [&](security::ScramMechanism mechanism) {
+std::optional<std::int64_t> scram_generation(const metadata::Image& image, std::string_view principal) {
+    const std::string user(principal.substr(principal.find(':') + 1));
+    const auto has_credential = [&](security::ScramMechanism mechanism) {
         return metadata::find_scram_credential(image, user, static_cast<std::int8_t>(mechanism)).has_value();
-    });
+    };
+    if (std::ranges::none_of(security::scram_mechanisms, has_credential)) return std::nullopt;
+    const std::int64_t* deletions = image.user_deletions.find(user);
+    return deletions == nullptr ? 0 : *deletions;
 }
 
 std::string find_revocation(const Shell& shell, net::Peer& peer) {
@@ -236,8 +241,10 @@ std::string find_revocation(const Shell& shell, net::Peer& peer) {
         const auto token = metadata::find_token(*image, login.token_id);
         if (!token || token->expiration_timestamp <= shell.shard.clock().wall_time())
             return fmt::format("the delegation token of {} has expired", peer.principal);
-    } else if (!is_scram_user(*image, peer.principal)) {
-        return fmt::format("{} has been deleted", peer.principal);
+    } else {
+        const std::optional<std::int64_t> generation = scram_generation(*image, peer.principal);
+        if (!generation || *generation > login.generation) return fmt::format("{} has been deleted", peer.principal);
+        login.generation = *generation;  // a snapshot begins again at 0
     }
     login.valid_at = offset;
     return {};

@@ -17,8 +17,8 @@ void serve_login(Shell& shell, net::Request request, runtime::Handler<net::Respo
 
 /// Implements net::Service::revocation(): a login by SCRAM ends with its user or its delegation token.
 std::string find_revocation(const Shell& shell, net::Peer& peer);
-/// Returns whether a principal has a password for any mechanism of SCRAM.
-bool is_scram_user(const metadata::Image& image, std::string_view principal);
+/// Returns a number that rises when the user is deleted and created again; `nullopt` if it has no SCRAM password.
+std::optional<std::int64_t> scram_generation(const metadata::Image& image, std::string_view principal);
 
 /// Finds users and tokens in the metadata as the shard has it now.
 security::ScramLookup scram_lookup(const Shell& shell);

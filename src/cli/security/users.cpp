@@ -77,10 +77,6 @@ CommandTask run_command(const Context& context, const UserSet& asked) {
 CommandTask run_command(const Context& context, const UserDelete& asked) {
     if (const Outcome<> removed = co_await delete_user(context.session, asked.name); !removed)
         co_return context.report(removed.error());
-    // Brokers look for deleted users once a second. A user who is recreated sooner would keep the old connections.
-    constexpr auto revocation_time = std::chrono::milliseconds(1500);
-    runtime::Shard& shard = context.session.shard();
-    co_await runtime::sleep_until(shard, runtime::after(shard.now(), revocation_time));
     context.print(visible(fmt::format(
         "Deleted user '{0}'. ACLs for this name stay; 'moldau acl revoke {0} --all' removes them.\n", asked.name)));
     co_return ExitCode::ok;
