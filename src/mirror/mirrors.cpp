@@ -314,6 +314,7 @@ class BrokerMirrors final : public background::Service, public node::MirrorPort 
         Response::MirrorReport& report = response.mirrors.emplace_back();
         for (const auto& [kind, subject, message] : problems)
             report.problems.push_back({kind, subject, protocol::error_text(message)});
+        report.taken_schema_ids = synchronizer->taken_schema_ids();
         co_return response;
     }
 

@@ -80,6 +80,22 @@ class SchemasTest(TwoNodes):
         self.b.run("mirror", "alter", "dr", "--without-schemas", "orders", "--execute")
         self.b.wait_for("dr", "orders", high_watermark=2)
 
+    def test_topic_stops_at_a_taken_id_of_another_topics_subject(self):
+        self.assertEqual(self.ours.register("people-value", PERSON), self.theirs.register("elsewhere-value", ORDER))
+        self.a.write("orders", ["text"])
+        self.mirror("orders")
+        self.b.wait_for("dr", "orders", high_watermark=1)
+        self.order(1)
+        self.b.wait_for("dr", "orders", phase="stopped", high_watermark=1)
+        self.assert_all_say("given its id 1 to another schema")
+
+    def test_id_of_another_topics_subject_is_not_given_out_here(self):
+        foreign = self.theirs.register("elsewhere-value", ORDER)
+        self.order(foreign)
+        self.mirror("orders")
+        self.b.run("mirror", "promote", "dr", "--execute")
+        self.assertGreater(self.ours.register("people-value", PERSON), foreign)
+
     def test_schema_from_a_failover_takes_no_id_of_the_source_and_goes_back(self):
         self.order(self.theirs.register("orders-value", ORDER))
         unmirrored = self.theirs.register("people-value", PERSON)

@@ -30,14 +30,17 @@ struct MergedId {
 };
 
 struct Merge {
-    std::vector<TopicRecord> records{};  ///< to append
-    std::vector<MergedId> ids{};         ///< those of the wanted subjects, and those that they refer to
+    std::vector<TopicRecord> records{};           ///< to append
+    std::vector<MergedId> ids{};                  ///< those of the wanted subjects, and those that they refer to
+    std::vector<std::int32_t> other_taken_ids{};  ///< with `guards_all_ids`: those of any subject, ascending
 };
 
 struct MergeRule {
     std::function<bool(std::string_view subject)> wants;
     /// If the present records are all among the earlier ones, the others are copied as they are, whatever `wants` says.
     bool may_copy_all = false;
+    /// Records may carry the id of any subject. So all earlier ids are reserved, and the taken ones are reported.
+    bool guards_all_ids = false;
 };
 
 /// Both lists have the last record of each key, in their order. Changes no present version. One whose number is taken

@@ -193,6 +193,12 @@ Task<Outcome<>> Link::fetch(std::vector<CopyPtr> copies) {
     for (const auto& [copy, fetched, had_room] : arrivals) {
         if (!copy->is_current()) continue;
         ByteView records = fetched->records.view();
+        if (copy->guards.needs_schemas) {
+            if (auto obstacle = schemas_.find_taken_id(copy->name.topic, records)) {
+                give_back(copy, obstacle->phase, std::move(obstacle->problem));
+                continue;
+            }
+        }
         Bytes filled;
         if (auto gaps = epoch_gaps_of(*copy, records); !gaps.empty()) {
             MOLDAU_CO_TRY(batches, co_await with_epoch_starts(copy, records, std::move(gaps)));

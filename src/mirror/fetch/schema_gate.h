@@ -4,6 +4,7 @@
 // Link; on its shard.
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -27,6 +28,9 @@ class SchemaGate {
     /// Returns the topics whose records must wait. It asks the broker on duty only if the source's registry has
     /// changed.
     runtime::Task<Obstacles> check(std::set<std::string> topics);
+    /// Finds a record whose id belongs to another topic's subject and is taken here, as a dead letter may have one.
+    /// Reads the records only if some id is taken. Requires: check() has cleared them.
+    std::optional<Obstacle> find_taken_id(const std::string& topic, ByteView records);
     void close();
 
  private:
@@ -35,8 +39,9 @@ class SchemaGate {
     Copier& copier_;
     SessionPtr source_;
     SessionPtr local_;
-    registry::Position position_;    ///< of the source's registry
-    std::set<std::string> cleared_;  ///< the topics that have their schemas up to `position_`
+    registry::Position position_;          ///< of the source's registry
+    std::set<std::string> cleared_;        ///< the topics that have their schemas up to `position_`
+    std::vector<std::int32_t> taken_ids_;  ///< as of `position_`, ascending
     bool is_closed_ = false;
 };
 

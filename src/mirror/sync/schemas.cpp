@@ -79,7 +79,10 @@ Task<Outcome<SchemaCopier::Problems>> SchemaCopier::try_to_copy() {
     MOLDAU_CO_CHECK(position);
     if (!settings_.source_cluster_id.empty() && source_->cluster().id != settings_.source_cluster_id)
         co_return client::failed(client::FailureKind::invalid, "the address leads to another cluster than the source");
-    if (!position->exists()) co_return Problems();
+    if (!position->exists()) {
+        taken_ids_.clear();
+        co_return Problems();
+    }
     if (settled_ && settled_->source == *position && settled_->own == own_position && settled_->topics == topics_)
         co_return settled_->problems;
 
@@ -95,9 +98,10 @@ Task<Outcome<SchemaCopier::Problems>> SchemaCopier::try_to_copy() {
             const std::string topic(registry::sole_topic_of(subject).value_or(""));
             return topic.empty() || topics.contains(topic) || topics.contains(std::string(metadata::registry_topic));
         };
-        return registry::merge_schemas(own.records, theirs.records, {wants});
+        return registry::merge_schemas(own.records, theirs.records, {.wants = wants, .guards_all_ids = true});
     };
     registry::Merge merge = co_await runtime::run_blocking(sessions_.disk(), sessions_.shard(), std::move(merge_both));
+    taken_ids_ = std::move(merge.other_taken_ids);
 
     Problems problems = report_ids(merge, MergedId::Fate::taken, "");
     if (merge.records.empty()) {

@@ -26,6 +26,8 @@ class SchemaCopier {
     /// Copies the schemas that the source has now for `topics`; `_schemas` among them stands for all. Returns a problem
     /// for each topic that lacks one. `adds`: the topics of the last call remain.
     runtime::Task<Problems> copy(metadata::MirrorSettings settings, std::set<std::string> topics, bool adds);
+    /// Returns the ids that meant another schema here than at the source in the last copy(), whatever their subjects.
+    const std::vector<std::int32_t>& taken_ids() const { return taken_ids_; }
     void close();
 
  private:
@@ -61,6 +63,7 @@ class SchemaCopier {
     metadata::MirrorSettings settings_;
     std::set<std::string> topics_;
     std::optional<Settled> settled_;
+    std::vector<std::int32_t> taken_ids_;
     bool is_busy_ = false;
     bool is_closed_ = false;
     runtime::Signal turn_ended_;

@@ -30,6 +30,7 @@ class Synchronizer {
     runtime::Task<std::vector<client::RoundProblem>> copy_schemas(std::set<std::string> topics) {
         return schemas_.copy(settings_, std::move(topics), true);
     }
+    const std::vector<std::int32_t>& taken_schema_ids() const { return schemas_.taken_ids(); }
 
     /// Works on a comparison of records for a moment. One that it does not know begins again.
     runtime::Task<Outcome<client::RecordProgress>> compare_records(std::vector<std::string> topics, std::int64_t id);

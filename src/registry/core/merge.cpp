@@ -69,6 +69,19 @@ class Merger {
         }
     }
 
+    void guard_all_ids() {
+        std::set<SchemaId> taken;
+        for (const auto& [subject, versions] : earlier_.subjects()) {
+            for (const auto& [number, version] : versions) {
+                const IdEntry* known = present_.find_id(version.stored->context, version.id);
+                if (known != nullptr && known->stored->definition != version.stored->definition)
+                    taken.insert(version.id);
+                reserve_ids(version.stored->context);
+            }
+        }
+        merge_.other_taken_ids.assign(taken.begin(), taken.end());
+    }
+
     Merge finish(std::span<const Record> earlier) && {
         // Records may still carry the id of a schema that was deleted for good.
         for (const Record& record : earlier)
@@ -78,9 +91,7 @@ class Merger {
                     append(highest_id_record(context, earlier_.highest_id(context),
                                              std::max(earlier_.id_floor(context), present_.id_floor(context))));
         // Reserve the ids of unwanted subjects. Otherwise a later merge in either direction would find them taken.
-        for (const auto& [context, id] : std::views::keys(ids_))
-            if (const SchemaId floor = earlier_.id_floor(context); floor > present_.highest_id(context))
-                append(highest_id_record(context, floor, floor));
+        for (const auto& [context, id] : std::views::keys(ids_)) reserve_ids(context);
         for (auto& [name, id] : ids_) merge_.ids.push_back(std::move(id));
         return std::move(merge_);
     }
@@ -89,6 +100,11 @@ class Merger {
     void append(const Record& record) {
         present_.replay(record);
         merge_.records.push_back(record);
+    }
+
+    void reserve_ids(const std::string& context) {
+        if (const SchemaId floor = earlier_.id_floor(context); floor > present_.highest_id(context))
+            append(highest_id_record(context, floor, floor));
     }
 
     MergedId& note(const std::string& subject, const Version& version) {
@@ -135,6 +151,7 @@ class Merger {
 Merge merge_schemas(std::span<const TopicRecord> present, std::span<const TopicRecord> earlier, const MergeRule& rule) {
     Merger merger(present, earlier);
     if (!rule.may_copy_all || !merger.copy_all(present, earlier)) merger.add_subjects(earlier, rule);
+    if (rule.guards_all_ids) merger.guard_all_ids();
     return std::move(merger).finish(earlier);
 }
 

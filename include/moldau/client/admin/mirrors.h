@@ -104,6 +104,7 @@ struct MirrorInfo {
     std::map<std::string, std::string> settings{};  ///< by their short keys
     std::optional<std::int64_t> round_age_ms{};     ///< absent if the broker that runs the rounds has not responded
     std::vector<RoundProblem> problems{};           ///< of the last round
+    std::vector<std::int32_t> taken_schema_ids{};   ///< from synchronize_schemas(), ascending
     std::vector<std::string> active_groups{};       ///< those that read its topics at the source
     bool compares_logs = false;                     ///< false: an older release runs the rounds
 };
