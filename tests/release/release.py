@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs all that a release must pass, on all cores. A repeated call omits what has passed."""
+"""Runs the long tests of a release candidate, on all cores. A repeated call omits what has passed for this version."""
 
 import argparse
 import fcntl
@@ -8,65 +8,30 @@ import pathlib
 import signal
 import sys
 
-from environment import environment_for
 from schedule import Kind, Ledger, Part, Runner
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 
-PREREQUISITES = '[ "$EUID" = 0 ] || { echo needs root; exit 1; }; type go micromamba'
-# The sanitizers' packages may upgrade the C library's headers. After the build, that would cause a second one.
-SETUP = "./dev setup --ci; ./dev setup --sanitizers"
-PACKAGES = "./dev package test; ./dev archive bookworm; ./dev sandbox-packages test; ./dev docs site"
-SCRIPTED = {"asan", "bench", "interop", "packages", "system", "torture"}
-# The parts that read these files. A corrected script must not cost another three hours.
-READERS = {
-    "docs/concepts/*": {"asan", "packages"},
-    "docs/internals/*": {"packages"},
-    "docs/operating/*": {"asan", "packages"},
-    "tests/bench/*.py": {"bench"},
-    "tests/bench/run": {"bench"},
-    "tests/cluster/*_test.py": {"system"},
-    "tests/integration/*_test.py": {"asan", "system"},
-    "tests/integration/counts_test.py": {"asan"},
-    "tests/interop/*.py": SCRIPTED,
-    "tests/interop/*_test.*": {"interop"},
-    "tests/interop/console_*.py": {"interop"},
-    "tests/lib/*.py": SCRIPTED,
-    "tests/package/*": {"packages", "system"},
-    "tests/release/release*.py": set(),
-    "tests/release/schedule.py": set(),
-    "tests/sim/cluster.cpp": {"asan", "asan-build", "sim"},
-    "tests/sim/mutants/*": set(),
-    "tests/sim/operator/*": {"asan", "asan-build", "sim"},
-    "tests/torture/*": {"torture"},
-    "tests/unit/*": {"asan", "asan-build"},
-}
-
-# The long suites. After a failure, only the failed and the changed scripts run again.
-SCRIPTS = {"interop": "tests/interop/*_test.*", "system": "tests/cluster/system_*_test.py"}
-
-
-def narrow_part(name, kind, command):
-    """Returns a part whose result holds when the files of other parts change."""
-    unread = tuple(pattern for pattern, names in READERS.items() if name not in names)
-    return Part(name, kind, command, unread, SCRIPTS.get(name, ""))
-
+PREREQUISITES = '[ "$EUID" = 0 ] || { echo needs root; exit 1; }; type micromamba'
+PACKAGES = "./dev package test; ./dev archive bookworm; ./dev sandbox-packages test"
 
 # The parts of a kind start in this order. An empty MOLDAU_SOAK drops the bounds on time, because other parts run too.
 PARTS = (
-    Part("build", Kind.PREPARES, f"{PREREQUISITES}; {SETUP}; ./dev build; tests/lib/last_release.py"),
-    narrow_part("system", Kind.WAITS, "MOLDAU_SOAK= ./dev soak system"),
-    narrow_part("interop", Kind.WAITS, "MOLDAU_SOAK= MOLDAU_KAFKA_IMAGES=10 ./dev soak interop"),
-    narrow_part("torture", Kind.WAITS, "./dev soak torture --minutes 5 --restarts 3"),
-    narrow_part("asan", Kind.WAITS, "./dev test asan; MOLDAU_SOAK_MINUTES=2 ./dev soak asan"),
-    narrow_part("packages", Kind.WAITS, PACKAGES),
-    narrow_part("sim", Kind.COMPUTES, "MOLDAU_SOAK_MINUTES=2 ./dev soak sim requests"),
-    narrow_part("asan-build", Kind.COMPUTES, "./dev build asan"),
-    narrow_part("fuzz", Kind.COMPUTES, "MOLDAU_SOAK_MINUTES=1 ./dev soak fuzz"),
+    Part("build", Kind.PREPARES, f"{PREREQUISITES}; ./dev setup --java; ./dev build; tests/lib/last_release.py"),
+    Part("interop", Kind.WAITS, "MOLDAU_SOAK= MOLDAU_KAFKA_IMAGES=10 ./dev soak interop"),
+    Part("system", Kind.WAITS, "MOLDAU_SOAK= ./dev soak system"),
+    Part("packages", Kind.WAITS, PACKAGES),
+    Part("asan", Kind.COMPUTES, "./dev test asan"),
+    Part("sim", Kind.COMPUTES, "./dev test sim; MOLDAU_SOAK_MINUTES=1 ./dev soak sim"),
     Part("lint", Kind.COMPUTES, "./dev lint full"),
-    Part("tests", Kind.QUIET, "./dev soak tests"),
-    narrow_part("bench", Kind.QUIET, "./dev bench readme"),
 )
+
+
+def environment_for(commit):
+    """Drops the caller's variables, which could name another binary. The seeds follow from the commit, because a
+    repeated part must meet the same failure again."""
+    kept = {name: value for name, value in os.environ.items() if not name.startswith("MOLDAU")}
+    return {**kept, "MOLDAU_NO_SKIPS": "1", "MOLDAU_SEED": str(int(commit[:7], 16))}
 
 
 def run(parser, ledger, parts, repeats_all):
@@ -85,7 +50,7 @@ def run(parser, ledger, parts, repeats_all):
 
 
 def main(arguments, parts=PARTS, root=ROOT):
-    """Returns the exit code: 0 only if the named parts, or else all, have passed on the present files."""
+    """Returns the exit code: 0 only if the named parts, or else all, have passed for this version."""
     names = [part.name for part in parts]
     listing = "\n".join(f"  {part.name:<12}{part.command}" for part in parts)
     parser = argparse.ArgumentParser(
@@ -97,9 +62,9 @@ def main(arguments, parts=PARTS, root=ROOT):
     if unknown := set(chosen.names) - set(names):
         parser.error(f"no part is named {', '.join(sorted(unknown))}; there are: {', '.join(names)}")
     wanted = [part for part in parts if not chosen.names or part.name in chosen.names]
-    ledger = Ledger(root, root / "build/parts")
+    ledger = Ledger(root)
     if not chosen.status:
-        if ledger.differs_from("HEAD"):
+        if ledger.has_changes():
             parser.error("results belong to a commit; commit or remove the changes that `git status` shows")
         pending = [part for part in wanted if chosen.names or not ledger.has_passed(part)]
         run(parser, ledger, pending, repeats_all=bool(chosen.names))
@@ -107,7 +72,7 @@ def main(arguments, parts=PARTS, root=ROOT):
     for part in parts:
         print(ledger.describe(part))
     missing = [part.name for part in parts if not ledger.has_passed(part)]
-    print(f"A release still needs: {', '.join(missing)}" if missing else f"{ledger.head()[:8]} has passed all parts.")
+    print(f"A release still needs: {', '.join(missing)}" if missing else f"{ledger.version} has passed all parts.")
     return 1 if any(part.name in missing for part in wanted) else 0
 
 

@@ -14,6 +14,8 @@ from unittest import mock
 import release
 from schedule import Kind, Part, Runner
 
+VERSION_FILE = "include/moldau/base/version.h"
+
 
 def part(name, kind=Kind.COMPUTES, command="true"):
     return Part(name, kind, f"echo {name} >> build/ran; {command}")
@@ -23,6 +25,8 @@ class ReleaseTest(unittest.TestCase):
     def setUp(self):
         self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.git("init")
+        (self.root / VERSION_FILE).parent.mkdir(parents=True)
+        self.commit(VERSION_FILE, '"1.0.0"')
         self.first = self.commit(".gitignore", "build\n")
 
     def git(self, *arguments):
@@ -45,88 +49,43 @@ class ReleaseTest(unittest.TestCase):
         return code, ran.read_text().split() if ran.exists() else []
 
     def test_second_call_repeats_only_the_failed_part(self):
-        parts = [part("flaky", command="test -e build/fixed"), part("last", Kind.QUIET)]
-        self.assertEqual(self.release(parts), (1, ["flaky", "last"]))
-        self.assertRegex(self.output, f"flaky +failed on {self.first} .*build/parts/flaky.log")
+        parts = [part("first", Kind.PREPARES), part("flaky", command="test -e build/fixed")]
+        self.assertEqual(self.release(parts), (1, ["first", "flaky"]))
+        self.assertRegex(self.output, f"flaky +failed on {self.first} .*build/parts/1.0.0/flaky.log")
         (self.root / "build/fixed").touch()
         self.assertEqual(self.release(parts), (0, ["flaky"]))
         self.assertEqual(self.release(parts), (0, []))
-        self.assertEqual(self.release(parts, "last"), (0, ["last"]))
+        self.assertEqual(self.release(parts, "first"), (0, ["first"]))
 
-    def test_new_commit_outdates_the_parts_unless_it_only_has_figures(self):
+    def test_result_outlasts_a_fix_but_not_the_version(self):
         parts = [part("one")]
         self.release(parts)
-        self.commit("README.md", "faster")
-        self.assertEqual(self.release(parts, "--status"), (0, []))
-        self.commit("code", "new")
+        self.commit("code", "fixed")
+        self.assertEqual(self.release(parts), (0, []))
+        self.assertRegex(self.output, f"one +passed on {self.first} ")
+        self.commit(VERSION_FILE, '"1.1.0"')
         self.assertEqual(self.release(parts, "--status"), (1, []))
-        self.assertRegex(self.output, f"one +passed on {self.first} .*have changed since")
         self.assertEqual(self.release(parts), (0, ["one"]))
 
-    def test_changed_command_outdates_its_part(self):
-        self.release([part("one")])
-        self.assertEqual(self.release([part("one", command="true; true")]), (0, ["one"]))
-
-    def test_changed_environment_outdates_a_part_but_a_changed_schedule_does_not(self):
-        parts = [release.narrow_part("sim", Kind.QUIET, "echo sim >> build/ran")]
-        self.release(parts)
-        (self.root / "tests/release").mkdir(parents=True)
-        self.commit("tests/release/schedule.py", "changed")
-        self.assertEqual(self.release(parts), (0, []))
-        self.commit("tests/release/environment.py", "changed")
-        self.assertEqual(self.release(parts), (0, ["sim"]))
-
-    def test_corrected_script_outdates_only_the_parts_that_read_it(self):
-        parts = [release.narrow_part(name, Kind.QUIET, f"echo {name} >> build/ran") for name in ("interop", "sim")]
-        parts.append(part("lint", Kind.QUIET))
-        self.release(parts)
-        (self.root / "tests/interop").mkdir(parents=True)
-        self.commit("tests/interop/groups_test.py", "corrected")
-        self.assertEqual(self.release(parts), (0, ["interop", "lint"]))
-        self.commit("tests/interop/shared.py", "new")
-        self.assertEqual(self.release(parts), (0, ["interop", "lint"]))
-        self.commit("tests/interop/schema.json", "new")
-        self.assertEqual(self.release(parts), (0, ["interop", "sim", "lint"]))
-
-    def test_corrected_page_outdates_only_the_parts_that_read_it(self):
-        names = ["asan", "interop", "packages"]
-        parts = [release.narrow_part(name, Kind.QUIET, f"echo {name} >> build/ran") for name in names]
-        self.release(parts)
-        for folder in ("concepts", "operating", "start"):
-            (self.root / "docs" / folder).mkdir(parents=True)
-        for page in ("docs/concepts/guarantees.md", "docs/operating/runbook.md"):
-            self.commit(page, "corrected")
-            self.assertEqual(self.release(parts), (0, ["asan", "packages"]))
-        self.commit("docs/start/recipes.md", "corrected")
-        self.assertEqual(self.release(parts), (0, names))
-
-    def test_suite_repeats_only_its_failed_and_changed_scripts(self):
+    def test_suite_repeats_only_its_failed_scripts(self):
         passes = release.ROOT / "tests/lib/passes.py"
         step = f"{passes} has $s || {{ basename $s _test.sh >> build/ran; bash $s && {passes} add $s || status=1; }}"
         command = f"status=0; for s in tests/interop/*; do {step}; done; exit $status"
-        parts = [release.narrow_part("interop", Kind.WAITS, command)]
+        parts = [Part("interop", Kind.WAITS, command)]
         (self.root / "tests/interop").mkdir(parents=True)
-        for name, text in {"a": "true", "b": "false", "c": "true  # reads b_test"}.items():
+        for name, text in {"a": "true", "b": "false", "c": "true"}.items():
             self.commit(f"tests/interop/{name}_test.sh", text)
         self.assertEqual(self.release(parts), (1, ["a", "b", "c"]))
         self.assertEqual(self.release(parts), (1, ["b"]))
         self.commit("tests/interop/b_test.sh", "true")
-        self.assertEqual(self.release(parts), (0, ["b", "c"]))
+        self.assertEqual(self.release(parts), (0, ["b"]))
         self.assertEqual(self.release(parts, "interop"), (0, ["a", "b", "c"]))
-        self.commit("code", "new")
-        self.assertEqual(self.release(parts), (0, ["a", "b", "c"]))
 
     def test_uncommitted_file_is_refused(self):
         (self.root / "code").touch()
         with contextlib.redirect_stderr(io.StringIO()) as errors, self.assertRaises(SystemExit):
             self.release([part("one")])
         self.assertIn("commit or remove", errors.getvalue())
-
-    def test_part_does_not_pass_if_files_changed_while_it_ran(self):
-        parts = [part("one", command="touch code")]
-        self.release(parts)
-        (self.root / "code").unlink()
-        self.assertEqual(self.release(parts, "--status"), (1, []))
 
     def test_repeated_part_has_the_same_seed_and_none_of_the_callers_variables(self):
         parts = [part("one", command='echo "$MOLDAU_SEED,$MOLDAU_NO_SKIPS,${MOLDAU-}" >> build/ran; false')]
@@ -138,7 +97,7 @@ class ReleaseTest(unittest.TestCase):
         self.assertNotEqual(self.release(parts), first)
 
     def test_run_holds_the_lock_against_a_second_one(self):
-        self.assertEqual(self.release([part("one", command="! flock --nonblock build/parts/lock true")])[0], 0)
+        self.assertEqual(self.release([part("one", command="! flock --nonblock build/parts/1.0.0/lock true")])[0], 0)
 
     def test_failed_preparation_ends_the_run(self):
         self.assertEqual(self.release([part("one"), part("build", Kind.PREPARES, "false")]), (1, ["build"]))
@@ -155,7 +114,7 @@ class ReleaseTest(unittest.TestCase):
     def test_interruption_ends_even_a_stubborn_part_and_keeps_earlier_results(self):
         self.addCleanup(signal.signal, signal.SIGINT, signal.signal(signal.SIGINT, signal.default_int_handler))
         hangs = f"test -e build/fixed || {{ trap '' TERM; kill -INT {os.getpid()}; sleep 600; }}"
-        parts = [part("first"), part("hangs", Kind.QUIET, hangs), part("last", Kind.QUIET)]
+        parts = [part("first", Kind.PREPARES), part("hangs", Kind.PREPARES, hangs), part("last")]
         self.assertEqual(self.release(parts), (1, ["first", "hangs"]))
         (self.root / "build/fixed").touch()
         self.assertEqual(self.release(parts), (0, ["hangs", "last"]))

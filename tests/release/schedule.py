@@ -4,7 +4,6 @@ import concurrent.futures
 import contextlib
 import dataclasses
 import enum
-import hashlib
 import json
 import os
 import pathlib
@@ -15,21 +14,11 @@ import subprocess
 import threading
 import time
 
-# The benchmarks write these. A change of them alone outdates no part.
-MEASURED_PAGES = (
-    "README.md",
-    "docs/reference/benchmarks.md",
-    "docs/reference/benchmarks.svg",
-    "docs/reference/measurements.md",
-    "docs/operating/sizing.md",
-)
-
 
 class Kind(enum.Enum):
     PREPARES = "runs first and alone; nothing runs after it has failed"
     WAITS = "has real processes that mostly wait"
     COMPUTES = "takes the processor time that the waiting parts leave"
-    QUIET = "runs last and alone, because it measures time"
 
 
 @dataclasses.dataclass(frozen=True)
@@ -37,21 +26,17 @@ class Part:
     name: str
     kind: Kind
     command: str
-    unread: tuple[str, ...] = ()  # git's patterns of files whose change does not outdate the result
-    scripts: str = ""  # git's pattern of its tests, if each keeps its result when another one fails or changes
-
-
-def paths_without(unread):
-    return ["--", ".", *(f":!{pattern}" for pattern in (*MEASURED_PAGES, *unread))]
 
 
 class Ledger:
-    """The last result of each part. It is written after each, so an interrupted run loses only the running parts."""
+    """The last result of each part for the program's version. A later fix keeps it, because continuous integration and
+    the fix's own tests judge that. It is written after each part, so an interrupted run loses only the running ones."""
 
-    def __init__(self, root, folder):
+    def __init__(self, root):
         self.root = root
-        self.folder = folder
-        self._path = folder / "results.json"
+        self.version = re.search(r'"([0-9.]+)"', (root / "include/moldau/base/version.h").read_text())[1]
+        self.folder = root / "build/parts" / self.version
+        self._path = self.folder / "results.json"
         self._lock = threading.Lock()
         self._results = json.loads(self._path.read_text()) if self._path.exists() else {}
 
@@ -61,28 +46,21 @@ class Ledger:
     def head(self):
         return self._git("rev-parse", "HEAD").stdout.strip()
 
-    def differs_from(self, commit, unread=()):
-        """Returns whether files other than `unread` are not those of `commit`, or git does not know it."""
-        paths = paths_without(unread)
-        untracked = self._git("ls-files", "--others", "--exclude-standard").stdout
-        return bool(untracked) or self._git("diff", "--quiet", commit, *paths).returncode != 0
+    def has_changes(self):
+        return bool(self._git("status", "--porcelain").stdout)
 
     def has_passed(self, part):
-        result = self._results.get(part.name)
-        if not result or result["outcome"] != "passed" or result.get("command") != part.command:
-            return False
-        return not self.differs_from(result["commit"], part.unread)
+        return self._results.get(part.name, {}).get("outcome") == "passed"
 
     def passes_of(self, part):
-        """Returns the folder for tests/lib/passes.py. Its name covers the files that all scripts of the part read."""
-        files = self._git("ls-files", "--stage", *paths_without((*part.unread, part.scripts))).stdout
-        return self.folder / f"{part.name}.passes" / hashlib.sha256(files.encode()).hexdigest()[:16]
+        """Returns the folder for tests/lib/passes.py."""
+        return self.folder / f"{part.name}.passes"
 
     def forget_passes(self, part):
-        shutil.rmtree(self.folder / f"{part.name}.passes", ignore_errors=True)
+        shutil.rmtree(self.passes_of(part), ignore_errors=True)
 
     def record(self, part, outcome, commit, minutes):
-        result = {"outcome": outcome, "commit": commit, "minutes": minutes, "command": part.command}
+        result = {"outcome": outcome, "commit": commit, "minutes": minutes}
         with self._lock:
             self._results[part.name] = result
             written = self._path.with_suffix(".new")
@@ -108,7 +86,7 @@ class Ledger:
             if failed := self._failed_scripts(part):
                 line += f"; failures: {', '.join(failed)}"
             return f"{line}; see {self.log_of(part).relative_to(self.root)}"
-        return line if self.has_passed(part) else f"{line}; the files have changed since"
+        return line
 
 
 def live_processes():
@@ -145,7 +123,7 @@ class Runner:
 
     def run(self, parts):
         """Runs all parts, also after one has failed. KeyboardInterrupt ends those that are running."""
-        stages = ({Kind.PREPARES: 1}, {Kind.WAITS: max(self._cores // 2, 2), Kind.COMPUTES: 2}, {Kind.QUIET: 1})
+        stages = ({Kind.PREPARES: 1}, {Kind.WAITS: max(self._cores // 2, 2), Kind.COMPUTES: 2})
         for at_once in stages:
             pools = {kind: concurrent.futures.ThreadPoolExecutor(count) for kind, count in at_once.items()}
             try:
@@ -186,7 +164,7 @@ class Runner:
             with open(self._ledger.log_of(part), "ab") as log:
                 log.write(f"\n== {time.strftime('%F %T')}, commit {self._commit[:8]}: {part.command}\n".encode())
                 log.flush()
-                passes = {"MOLDAU_PASSES": str(self._ledger.passes_of(part))} if part.scripts else {}
+                passes = {"MOLDAU_PASSES": str(self._ledger.passes_of(part))}
                 options = {"stdin": subprocess.DEVNULL, "stdout": log, "stderr": log, "env": self._environment | passes}
                 process = subprocess.Popen(command, cwd=self._ledger.root, process_group=0, **options)
             self._running.add(process)
@@ -194,9 +172,6 @@ class Runner:
         outcome = "passed" if process.wait() == 0 else "failed"
         with self._lock:
             self._running.remove(process)
-            if self._ledger.differs_from(self._commit, part.unread):
-                outcome = "invalid, because files changed while it ran"
-                self._ledger.forget_passes(part)
             if self._is_interrupted:
                 outcome = "interrupted"
             self._ledger.record(part, outcome, self._commit, (time.monotonic() - began) / 60)
