@@ -182,7 +182,8 @@ class BrokerBalancer final : public background::Service, public api::BalancePort
             [&, image = image(), now = shard_.now()] { return term_->policy.next(*image, survey, settings_, now); });
         if (step.needs_survey && surveyed) term_->next_survey_at = shard_.now();
         if (!step.needs_survey) enter(step.state, step.reason);
-        const Outcome<> done = step.needs_survey ? surveyed : co_await carry_out(step);
+        Outcome<> done = surveyed;
+        if (!step.needs_survey) done = co_await carry_out(step);
         if (done || scheduler_.is_stopped()) co_return;
         term_->policy.on_failure();
         enter(State::blocked, done.error().message);

@@ -152,8 +152,11 @@ CommandTask execute_online(const Plan& plan, OnlineWorld& world, Connector& conn
     // These connect by themselves, because --wait outlasts nodes that do not listen yet.
     if (std::holds_alternative<ClusterHealth>(plan.command) || std::holds_alternative<MigrateStatus>(plan.command))
         co_return co_await begin(context, plan.command);
-    const Outcome<> opened =
-        context.is_kafka_tool() ? co_await open_like_kafka_tool(session, plan.command) : co_await session.open();
+    Outcome<> opened;
+    if (context.is_kafka_tool())
+        opened = co_await open_like_kafka_tool(session, plan.command);
+    else
+        opened = co_await session.open();
     if (!opened) co_return context.report(opened.error());
     StandingWatch watch(context);
     co_await watch.start(plan.command);

@@ -131,8 +131,8 @@ Task<bool> Connection::read_head(RequestParser& parser) {
 }
 
 Task<bool> Connection::read_body(RequestParser& parser) {
-    if (parser.expects_continue() && input_.empty() && !co_await write("HTTP/1.1 100 Continue\r\n\r\n"))
-        co_return false;
+    if (parser.expects_continue() && input_.empty())
+        if (!co_await write("HTTP/1.1 100 Continue\r\n\r\n")) co_return false;
     arm(options_.request_timeout);
     while (true) {
         input_.erase(0, parser.parse(input_));
@@ -235,7 +235,8 @@ Task<bool> Connection::send(Response response, const RequestParser& parser) {
         if (is_chunked && !piece.empty()) out += fmt::format("{:x}\r\n{}\r\n", piece.size(), piece);
         if (is_chunked && !more) out += "0\r\n\r\n";
         if (!is_chunked) out += piece;
-        if (!out.empty() && !co_await write(out)) co_return false;
+        if (!out.empty())
+            if (!co_await write(out)) co_return false;
         if (!more) co_return goes_on;
         co_await runtime::yield(shard_);
         out.clear();

@@ -292,7 +292,9 @@ class BrokerMirrors final : public background::Service, public node::MirrorPort 
     Task<Response> synchronize(std::string mirror, bool is_defining) {
         const std::shared_ptr<Synchronizer> synchronizer = find_synchronizer(mirror);
         Response response;
-        if (synchronizer && co_await synchronizer->complete_round(is_defining)) {
+        bool is_complete = false;
+        if (synchronizer) is_complete = co_await synchronizer->complete_round(is_defining);
+        if (is_complete) {
             response.mirrors.push_back(report_of(mirror, *node_.view(first_).image, synchronizer.get()));
         } else {
             response.error_code = ErrorCode::not_coordinator;

@@ -40,7 +40,8 @@ void Spreader::stop() {
 
 runtime::Task<void> Spreader::run(std::shared_ptr<void> /*owner*/, runtime::Gate::Hold /*hold*/) {
     for (bool is_idle = true; !is_stopped_;) {
-        if (co_await stopped_.wait(home().now() + (is_idle ? idle_load_round : load_round))) break;
+        const runtime::Duration interval = is_idle ? idle_load_round : load_round;
+        if (co_await stopped_.wait(home().now() + interval)) break;
         const std::size_t used = spreading_.used_shards();
         std::vector<ShardLoad> loads;
         for (std::size_t i = 0; i < used; ++i) {

@@ -103,7 +103,8 @@ class Round {
         if (order_.only_reports) co_return Result<>();
         const Result<> copied = co_await copy();
         // The rows before a failure are committed too.
-        const Result<> committed = rounds_.is_stopped_ ? Result<>() : co_await commit();
+        Result<> committed;
+        if (!rounds_.is_stopped_) committed = co_await commit();
         co_return copied ? committed : copied;
     }
 
@@ -200,8 +201,8 @@ class Round {
             std::vector<registry::VersionOfSubject> deleted;
             for (const std::string& topic : {table_.topic, table_.former_topic}) {
                 if (topic.empty() || rounds_.is_stopped_) continue;
-                auto found =
-                    co_await rounds_.schemas().find_versions(table_.context, topic + (is_key ? "-key" : "-value"));
+                const std::string subject = topic + (is_key ? "-key" : "-value");
+                auto found = co_await rounds_.schemas().find_versions(table_.context, subject);
                 if (!found) co_return fail(Errc::io, "the schemas cannot be read: " + found.error().message);
                 for (registry::VersionOfSubject& each : *found)
                     (each.is_deleted ? deleted : versions).push_back(std::move(each));

@@ -42,8 +42,11 @@ class Coordinators {
         while (true) {
             outage_.begin();
             auto outcome = co_await attempt();
-            if (outcome) outage_.succeeded();
-            if (outcome || !co_await may_try_again(outcome.error(), began, backoff.next())) co_return outcome;
+            if (outcome) {
+                outage_.succeeded();
+                co_return outcome;
+            }
+            if (!co_await may_try_again(outcome.error(), began, backoff.next())) co_return outcome;
         }
     }
 

@@ -154,8 +154,11 @@ Task<Outcome<>> restore_group(GroupClient& groups, const std::string& id, bool i
     }
     std::erase_if(offsets, [&present](const auto& each) { return present.contains(each.first); });
     if (offsets.empty()) co_return Outcome<>();
-    auto committed =
-        is_share ? co_await groups.alter_share_offsets(id, offsets) : co_await groups.commit(id, {}, offsets, texts);
+    Outcome<client::PartitionErrors> committed;
+    if (is_share)
+        committed = co_await groups.alter_share_offsets(id, offsets);
+    else
+        committed = co_await groups.commit(id, {}, offsets, texts);
     MOLDAU_CO_TRY(errors, std::move(committed));
     for (const auto& [name, error] : errors)
         if (error != protocol::ErrorCode::none) co_return std::unexpected(client::failure_of(error, to_text(name)));

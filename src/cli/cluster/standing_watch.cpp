@@ -7,7 +7,8 @@ namespace moldau::cli {
 
 runtime::Task<void> StandingWatch::start(const Command& command) {
     if (!context_.session.offers(protocol::DescribeStandingRequest::api_key)) co_return;
-    const Standing standing = (co_await fetch_standing(context_.session)).value_or(Standing());
+    const Outcome<Standing> fetched = co_await fetch_standing(context_.session);
+    const Standing standing = fetched.value_or(Standing());
     const bool is_consume = std::holds_alternative<Consume>(command);
     const bool is_for_people = context_.world.terminal.error_is_terminal() || (!context_.json() && !is_consume);
     if (!standing.cluster_name.empty() && is_for_people && !context_.is_kafka_tool())
@@ -27,7 +28,8 @@ runtime::Task<void> StandingWatch::start(const Command& command) {
 runtime::Task<void> StandingWatch::stop(ExitCode code) {
     if (code != ExitCode::ok && has_ended_early_) {
         session_ = context_.session.another({context_.session.bootstrap(), std::chrono::seconds(1)});
-        if ((co_await fetch_standing(*session_)).value_or(Standing()).lacks_controller) report_lost_quorum();
+        const Outcome<Standing> standing = co_await fetch_standing(*session_);
+        if (standing && standing->lacks_controller) report_lost_quorum();
     }
     is_stopping_ = true;
     stopping_.notify_all();
@@ -44,7 +46,8 @@ runtime::Task<void> StandingWatch::watch(runtime::TimePoint end, [[maybe_unused]
         }
         co_await stopping_.wait(runtime::after(context_.world.shard.now(), std::chrono::milliseconds(500)));
         if (is_stopping_) continue;
-        if (!(co_await fetch_standing(*session_)).value_or(Standing()).lacks_controller) continue;
+        const Outcome<Standing> standing = co_await fetch_standing(*session_);
+        if (!standing || !standing->lacks_controller) continue;
         report_lost_quorum();
         break;
     }

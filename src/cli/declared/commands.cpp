@@ -160,7 +160,8 @@ CommandTask run_command(const Context& context, const Apply& asked) {
         context.note("moldau: the passwords of the new users are in {}", asked.password_file);
     }
     if (!context.json()) context.print(report.text());
-    if (asked.executes) refusals = co_await make_changes(context.session, changes, schemas ? &*schemas : nullptr);
+    declared::SchemaDifference* const schema_changes = schemas ? &*schemas : nullptr;
+    if (asked.executes) refusals = co_await make_changes(context.session, changes, schema_changes);
     if (!refusals.empty()) {
         // The exit code 2 promises that nothing was done.
         if (refusals.front().code == FailureKind::invalid) refusals.front().code = FailureKind::other;

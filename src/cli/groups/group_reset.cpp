@@ -118,7 +118,8 @@ Task<Outcome<std::vector<ResetStep>>> find_steps(const Context& context, GroupCl
     const PartitionOffsets& in_file = plan.in_file;
     CLI_CO_TRY(committed, co_await fetch_group_offsets(groups, plan.group, plan.is_share_group));
     const PartitionOffsets& known = asked.target.kind == ResetKind::file ? in_file : committed;
-    CLI_CO_TRY(partitions, co_await partitions_to_reset(context, asked, asked.topics.empty() ? known : in_file));
+    const PartitionOffsets& listed = asked.topics.empty() ? known : in_file;
+    CLI_CO_TRY(partitions, co_await partitions_to_reset(context, asked, listed));
     CLI_CO_TRY(inputs, co_await fetch_reset_inputs(session, partitions, committed, time, groups.outage()));
     for (ResetInput& input : inputs)
         if (const auto found = in_file.find(input.partition); found != in_file.end()) input.in_file = found->second;

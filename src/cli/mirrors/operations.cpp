@@ -72,8 +72,10 @@ class MirrorRun {
         if (attaches(asked_))
             co_await show_attachment(context_, asked_, definition_, operation_.topics, overview_, json_);
         CLI_CO_CHECK(co_await show_differences());
-        auto executed = asked_.verb == MirrorVerb::switch_roles ? co_await switch_with_source() : co_await execute();
-        CLI_CO_CHECK(std::move(executed));
+        if (asked_.verb == MirrorVerb::switch_roles)
+            CLI_CO_CHECK(co_await switch_with_source());
+        else
+            CLI_CO_CHECK(co_await execute());
         if (asked_.executes &&
             (asked_.verb == MirrorVerb::restore || asked_.verb == MirrorVerb::rejoin || asked_.cancels))
             CLI_CO_CHECK(co_await check_result());
@@ -104,8 +106,8 @@ class MirrorRun {
         } else if (hands_over() || asked_.verb == MirrorVerb::restore) {
             // A promotion reads the records now, because the clients are stopped later.
             const bool reads = asked_.executes && hands_over();
-            auto comparison =
-                co_await compare_with_source(operation_, reads ? RecordScope::doubtful : RecordScope::none);
+            const RecordScope scope = reads ? RecordScope::doubtful : RecordScope::none;
+            auto comparison = co_await compare_with_source(operation_, scope);
             if (!comparison)
                 context_.note("moldau: the clusters cannot be compared now: {}", comparison.error().message);
             if (comparison && !comparison->is_complete)
@@ -422,7 +424,8 @@ class MirrorRun {
         context_.note("The source's topics will become read-only copies in its mirror '{}'.", name);
         if (!asked_.executes) co_return Outcome<>();
         if (Outcome<> switched = co_await switch_roles(operation_, back); !switched) {
-            switched.error().message += "\n" + co_await end_freeze(back);
+            const std::string advice = co_await end_freeze(back);
+            switched.error().message += "\n" + advice;
             co_return switched;
         }
         CLI_CO_CHECK(co_await check_nothing_is_left());

@@ -23,8 +23,8 @@ MirrorTask verify_mirror(const Context& context, const MirrorCommand& asked) {
     const MirrorOperation operation{context.session,        asked.name,
                                     std::move(topics),      context.session.deadline(),
                                     waiting_notes(context), asked.topics.empty()};
-    CLI_CO_TRY(comparison, co_await compare_with_source(
-                               operation, asked.compares_records ? RecordScope::all : RecordScope::doubtful));
+    const RecordScope scope = asked.compares_records ? RecordScope::all : RecordScope::doubtful;
+    CLI_CO_TRY(comparison, co_await compare_with_source(operation, scope));
     if (!comparison.is_complete)
         comparison.differences.push_back(
             {"unknown", "", "first offsets and records are not compared, because an older release runs the mirror"});

@@ -28,9 +28,10 @@ MoveTask run_move_command(const Context& context, BalancerVerb verb) {
     if (verb == BalancerVerb::status) co_return co_await show_balancer(context);
     const bool stops = verb == BalancerVerb::disable || verb == BalancerVerb::pause;
     const bool is_about_pause = verb == BalancerVerb::pause || verb == BalancerVerb::resume;
-    auto changed = is_about_pause ? co_await pause_balancer(context.session, stops)
-                                  : co_await enable_balancer(context.session, !stops);
-    CLI_CO_CHECK(std::move(changed));
+    if (is_about_pause)
+        CLI_CO_CHECK(co_await pause_balancer(context.session, stops));
+    else
+        CLI_CO_CHECK(co_await enable_balancer(context.session, !stops));
     Json json;
     json.begin_object().field(is_about_pause ? "paused" : "enabled", is_about_pause == stops).end_object();
     if (context.json()) context.print(json.take() + "\n");

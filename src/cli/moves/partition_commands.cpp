@@ -169,8 +169,8 @@ MoveTask run_move_command(const Context& context, const PartitionCancel& asked) 
 
 MoveTask run_move_command(const Context& context, const PartitionElect& asked) {
     CLI_CO_TRY(names, co_await find_partitions(context.session, asked.filters, InternalTopics::included));
-    CLI_CO_TRY(refusals, co_await elect_leaders(context.session, names,
-                                                asked.is_unclean ? Election::unclean : Election::preferred));
+    const Election election = asked.is_unclean ? Election::unclean : Election::preferred;
+    CLI_CO_TRY(refusals, co_await elect_leaders(context.session, names, election));
     std::erase_if(names, [&refusals](const auto& name) { return refusals.contains(name); });
     print_changed(context, "Leaders elected", names);
     const auto needless = std::ranges::count_if(

@@ -33,9 +33,9 @@ runtime::Task<std::string> find_sign_of_life(const Context& context, const Forge
             return to_text(broker.second.endpoint) == to_text(address->front());
         };
         const bool is_taken_over = std::ranges::any_of(context.session.cluster().brokers, has_it);
-        if (!is_taken_over &&
-            co_await context.world.transport.connect(shard, address->front(), shard.now() + probe_timeout))
-            co_return fmt::format("its broker's address {} accepts connections", plan.address);
+        if (!is_taken_over)
+            if (co_await context.world.transport.connect(shard, address->front(), shard.now() + probe_timeout))
+                co_return fmt::format("its broker's address {} accepts connections", plan.address);
     }
     if (plan.newest.time != no_timestamp && shard.clock().wall_time() - plan.newest.time < min_silence_ms)
         co_return "it has written a backup within the last five minutes";

@@ -46,7 +46,8 @@ runtime::Task<std::optional<AuthorizerSettings>> fetch_authorizer_settings(Sessi
 }  // namespace
 
 runtime::Task<std::vector<std::string>> fetch_super_users(Session& session) {
-    co_return (co_await fetch_authorizer_settings(session)).value_or(AuthorizerSettings()).super_users;
+    const auto settings = co_await fetch_authorizer_settings(session);
+    co_return settings.value_or(AuthorizerSettings()).super_users;
 }
 
 CommandTask run_command(const Context& context, const AclList& asked) {

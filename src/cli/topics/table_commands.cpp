@@ -100,8 +100,11 @@ runtime::Task<Outcome<>> list_all_tables(const Context& context) {
 }  // namespace
 
 CommandTask run_command(const Context& context, const TableCommand& asked) {
-    const Outcome<> done =
-        asked.topic ? co_await describe_table(context, *asked.topic, asked) : co_await list_all_tables(context);
+    Outcome<> done;
+    if (asked.topic)
+        done = co_await describe_table(context, *asked.topic, asked);
+    else
+        done = co_await list_all_tables(context);
     co_return done ? ExitCode::ok : context.report(done.error());
 }
 

@@ -33,9 +33,8 @@ std::vector<OffsetColumn> columns_of(const Context& context, const TopicOffsets&
 }
 
 Task<Outcome<TopicPartitionSet>> partitions_to_show(const Context& context, const TopicOffsets& asked) {
-    CLI_CO_TRY(partitions,
-               co_await find_partitions(context.session, asked.filters,
-                                        asked.exclude_internal ? InternalTopics::excluded : InternalTopics::included));
+    const InternalTopics internal = asked.exclude_internal ? InternalTopics::excluded : InternalTopics::included;
+    CLI_CO_TRY(partitions, co_await find_partitions(context.session, asked.filters, internal));
     if (!asked.partitions.empty())
         std::erase_if(partitions, [&](const TopicPartition& each) {
             return std::ranges::find(asked.partitions, each.partition) == asked.partitions.end();

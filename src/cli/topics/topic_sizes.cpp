@@ -163,8 +163,8 @@ std::string json_of(const Replicas& replicas, const RemoteOverview& remote) {
 }  // namespace
 
 CommandTask run_command(const Context& context, const TopicSizes& asked) {
-    const auto partitions = co_await find_partitions(
-        context.session, asked.filters, asked.exclude_internal ? InternalTopics::excluded : InternalTopics::included);
+    const InternalTopics internal = asked.exclude_internal ? InternalTopics::excluded : InternalTopics::included;
+    const auto partitions = co_await find_partitions(context.session, asked.filters, internal);
     if (!partitions) co_return context.report(partitions.error());
     const auto brokers = brokers_to_ask(context.session, asked);
     if (!brokers) co_return context.report(brokers.error());

@@ -55,9 +55,8 @@ Task<Outcome<std::vector<TrimStep>>> find_steps(const Context& context, const To
         CLI_CO_TRY(read, co_await read_plan(context, asked.target.file));
         file = std::move(read);
     }
-    CLI_CO_TRY(partitions, co_await find_partitions(
-                               session, asked.target.kind == TrimTarget::Kind::file ? file.filters : asked.filters,
-                               InternalTopics::excluded, Purpose::change));
+    const auto& filters = asked.target.kind == TrimTarget::Kind::file ? file.filters : asked.filters;
+    CLI_CO_TRY(partitions, co_await find_partitions(session, filters, InternalTopics::excluded, Purpose::change));
     CLI_CO_TRY(starts, co_await log_offsets(session, partitions, earliest_offset, outage));
     CLI_CO_TRY(ends, co_await log_offsets(session, partitions, latest_offset, outage));
     PartitionOffsets at_time;

@@ -123,7 +123,7 @@ Task<std::map<std::string, LagReport>> request_lag_reports(Session& session, Nod
         TransactionOwners owners;
         if (!producers.empty()) {
             TransactionClient transactions(session, [](const std::string&) {});
-            owners = (co_await transactions.find(std::move(producers))).value_or(TransactionOwners());
+            if (auto found = co_await transactions.find(std::move(producers))) owners = std::move(*found);
         }
         LagReport& report = reports[group.group_id.str()];
         for (const auto& each : group.partitions) {

@@ -22,8 +22,11 @@ Task<Outcome<PartitionOffsets>> read_group_offsets(GroupClient& groups, const Of
 
 Task<Outcome<>> write_group_offsets(GroupClient& groups, const OffsetInTail& group, PartitionOffsets offsets) {
     if (offsets.empty()) co_return Outcome<>();
-    auto committed = group.is_share_group ? co_await groups.alter_share_offsets(group.group, offsets)
-                                          : co_await groups.commit(group.group, {}, offsets);
+    Outcome<PartitionErrors> committed;
+    if (group.is_share_group)
+        committed = co_await groups.alter_share_offsets(group.group, offsets);
+    else
+        committed = co_await groups.commit(group.group, {}, offsets);
     CLI_CO_TRY(errors, std::move(committed));
     for (const auto& [name, error] : errors)
         if (error != protocol::ErrorCode::none)

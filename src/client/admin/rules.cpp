@@ -60,7 +60,8 @@ Task<Outcome<std::vector<BrokenRule>>> find_broken_rules(Session& session, const
     for (const auto& [rule, parts] : rules)
         for (const auto& [part, value] : parts) cluster.set(metadata::RuleKey{rule, part}.text(), value);
     const metadata::TopicRules parsed(cluster);
-    const Moves running = (co_await fetch_running_moves(session)).value_or(Moves());
+    Moves running;
+    if (auto moves = co_await fetch_running_moves(session)) running = std::move(*moves);
     CLI_CO_CHECK(co_await session.refresh(std::nullopt));
     const auto topics = session.cluster().topics;
     CLI_CO_TRY(settings, co_await fetch_ruled_settings(session, topics, parsed.setting_keys()));

@@ -209,7 +209,8 @@ class TailProduction {
             const LeaderEpoch epoch = next->first.first;
             Outcome<Offset> asked = co_await ask_end_of(epoch);
             // The leader of a mirrored topic rejects an epoch above its last one.
-            if (!asked && co_await ask_end_of(no_leader_epoch)) asked = no_offset;
+            if (!asked)
+                if (co_await ask_end_of(no_leader_epoch)) asked = no_offset;
             CLI_CO_TRY(end, std::move(asked));
             for (; next != batches_.end() && next->first < BatchName(epoch, end); next = batches_.erase(next)) {
                 counts_.common += next->second.records;

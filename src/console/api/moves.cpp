@@ -106,11 +106,13 @@ Reply get_moves(Call& call) {
     MOLDAU_CO_CHECK(co_await session.refresh(std::nullopt));
     client::TopicPartitionSet moving;
     for (const auto& [name, move] : running) moving.insert(name);
-    PartitionSizes sizes = (co_await read_sizes(session, moving)).value_or(PartitionSizes());
+    PartitionSizes sizes;
+    if (auto read = co_await read_sizes(session, moving)) sizes = std::move(*read);
     client::TopicPartitionSet misled = misled_partitions(session.cluster());
     std::erase_if(misled, [&running](const auto& name) { return running.contains(name); });
+    const std::optional<std::string> throttle = co_await read_throttle(session);
     Json json;
-    json.begin_object().field("misled", misled.size()).field("throttle", co_await read_throttle(session));
+    json.begin_object().field("misled", misled.size()).field("throttle", throttle);
     json.key("moves").begin_array();
     for (auto& [name, move] : running) {
         move.size_bytes = sizes[name];

@@ -86,7 +86,7 @@ runtime::Task<void> Recorder::sample_logs() {
     }
     Logs now{shard_.now(), std::move(*partitions), {}, {}};
     now.ends = co_await read_offsets(session_, now.partitions, client::latest_offset);
-    now.written = (co_await read_written_bytes(session_, now.partitions)).value_or(WrittenBytes());
+    if (auto written = co_await read_written_bytes(session_, now.partitions)) now.written = std::move(*written);
     if (before) {
         for (const auto& [name, leader] : now.written.leaders)
             if (value_at(before->written.leaders, name) != leader) before->written.counts.erase(name);

@@ -88,7 +88,8 @@ class Search final : public Feed {
         const bool is_forward = options_.order == Order::oldest_first;
         std::map<std::int32_t, Offset> at_time;
         if (options_.time && !options_.cursor) {
-            MOLDAU_CO_TRY(found, co_await offsets_at(indexes, *options_.time + (is_forward ? 0 : 1)));
+            const auto time = *options_.time + (is_forward ? 0 : 1);
+            MOLDAU_CO_TRY(found, co_await offsets_at(indexes, time));
             at_time = std::move(found);
         }
         OffsetRanges ranges;

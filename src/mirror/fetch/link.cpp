@@ -115,7 +115,8 @@ Task<Outcome<>> Link::work() {
         } else if (to_fetch.empty()) {
             const bool all_await =
                 std::ranges::all_of(copies_, [](const auto& each) { return each.second->awaits_commit; });
-            co_await changed_.wait(now + (all_await ? longest_throttle_wait : truncation_poll));
+            const runtime::Duration pause = all_await ? longest_throttle_wait : truncation_poll;
+            co_await changed_.wait(now + pause);
         } else {
             MOLDAU_CO_CHECK(co_await fetch(std::move(to_fetch)));
         }

@@ -132,7 +132,8 @@ Task<Result<Offset>> ControllerDriver::decide(Proposal proposal, runtime::Durati
 Task<Result<Offset>> ControllerDriver::take_turn(Proposal proposal, runtime::TimePoint deadline) {
     const LeaderEpoch epoch = epoch_;
     const auto subject = subjects_.insert(proposal.subject);
-    const runtime::Mutex::Lock turn = co_await turns_.lock(deadline, proposal.is_urgent || proposal.subject != no_node);
+    const bool goes_first = proposal.is_urgent || proposal.subject != no_node;
+    const runtime::Mutex::Lock turn = co_await turns_.lock(deadline, goes_first);
     if (turn && shard_.charge(deciding)) co_await runtime::next_slice(shard_);
     Result<> done = fail(Errc::timed_out, "the controller is busy with other changes; try again");
     if (!controller_ || epoch_ != epoch) {
@@ -237,7 +238,8 @@ Task<void> ControllerDriver::fence_stale_brokers(runtime::TimePoint checked_at) 
         return {controller_->withdraw_stale_brokers(std::move(then)),
                 {.text = "several brokers have sent no heartbeat within broker.session.timeout.ms"}};
     };
-    if (find_stale() && !co_await decide_alone({.begin = withdraw, .is_urgent = true})) co_return;
+    if (find_stale())
+        if (!co_await decide_alone({.begin = withdraw, .is_urgent = true})) co_return;
     for (std::optional<NodeId> stale = find_stale(); stale; stale = find_stale()) {
         const auto begin = [&]() -> Decision {
             // A heartbeat may have arrived while this waited for its turn.

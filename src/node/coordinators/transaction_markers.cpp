@@ -92,7 +92,8 @@ Task<void> TransactionMarkers::finish(std::shared_ptr<TransactionDriver> driver,
         bool is_fenced = false;
         left = co_await write(end, std::move(left), is_fenced);
         // The record may be refused, for example because too few replicas are in sync.
-        if (left.empty() && co_await driver->call<coordinator::Finished>(shard_, request, {})) break;
+        if (left.empty())
+            if (co_await driver->call<coordinator::Finished>(shard_, request, {})) break;
         if (is_fenced || closed_ || driver->active_machine() == nullptr) break;
         co_await closing_.wait(runtime::after(shard_.now(), backoff.next()));
     }

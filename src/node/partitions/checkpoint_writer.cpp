@@ -126,7 +126,8 @@ Task<Result<>> CheckpointWriter::write_log_starts(Partitions partitions) {
     if (closing_) co_return fail(Errc::closed, "the broker stops");
     if (!is_due) co_return Result<>{};
     Result<> written = co_await write();
-    if (!written && written.error().code == Errc::no_space && co_await give_up_spare_file()) written = co_await write();
+    if (!written && written.error().code == Errc::no_space)
+        if (co_await give_up_spare_file()) written = co_await write();
     co_return written;
 }
 

@@ -94,7 +94,8 @@ Task<bool> LogCleaner::clean_dirtiest(CleanerSettings settings) {
         std::ranges::max_element(candidates, {}, [](const Candidate& candidate) { return candidate.what.dirty_ratio; });
     if (stopping_ || dirtiest == candidates.end()) co_return false;
     const auto turn = line_.insert(line_.end(), {.cleaner = this, .partition = dirtiest->partition.get()});
-    const bool progressed = co_await await_turn(*turn, settings.threads) && co_await clean(*dirtiest, settings, *turn);
+    bool progressed = false;
+    if (co_await await_turn(*turn, settings.threads)) progressed = co_await clean(*dirtiest, settings, *turn);
     line_.erase(turn);
     changed_.notify_all();
     for (const CleanerTurn& other : line_) other.cleaner->changed_.notify_all();

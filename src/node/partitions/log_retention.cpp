@@ -31,8 +31,8 @@ Task<Result<>> LogRetention::apply_to_trimmed() {
 Task<Result<>> LogRetention::apply(Partitions partitions, Retained which) {
     const std::vector<Partitions> grouped = group_by_shard(world_, std::move(partitions));
     Result<> applied = co_await remove_expired(grouped, which);
-    if (!applied && applied.error().code == Errc::no_space && co_await checkpoints_.give_up_spare_file())
-        applied = co_await remove_expired(grouped, which);
+    if (!applied && applied.error().code == Errc::no_space)
+        if (co_await checkpoints_.give_up_spare_file()) applied = co_await remove_expired(grouped, which);
     co_return applied;
 }
 

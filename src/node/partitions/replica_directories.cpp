@@ -78,9 +78,10 @@ Task<Result<>> ReplicaStore::survey(const metadata::Image& image) {
             } else if (const metadata::Partition* partition = find_replica(image, replica.key)) {
                 // An empty replica may have been created in place of one whose directory was missing.
                 const Uuid recorded = metadata::directory_of(*partition, self_);
-                if (metadata::may_be_recorded_in(recorded, directory.id()) ||
-                    co_await runtime::run_blocking(world_.disk, shard_,
-                                                   [&] { return has_records(world_.disk, replica.directory.path); })) {
+                const auto is_filled = [&] { return has_records(world_.disk, replica.directory.path); };
+                bool counts = metadata::may_be_recorded_in(recorded, directory.id());
+                if (!counts) counts = co_await runtime::run_blocking(world_.disk, shard_, is_filled);
+                if (counts) {
                     found_[replica.key].push_back(i);
                 } else {
                     empty_elsewhere.emplace(replica.key, i);
@@ -95,10 +96,10 @@ Task<Result<>> ReplicaStore::survey(const metadata::Image& image) {
             leftovers_.emplace(copy.key, Leftover{index, copy.directory.path});
             // The replica has moved away unreported. If it had no records then, an empty one is complete.
             const auto moved = empty_elsewhere.find(copy.key);
-            if (moved != empty_elsewhere.end() && !found_.contains(copy.key) &&
-                !co_await runtime::run_blocking(world_.disk, shard_,
-                                                [&] { return has_records(world_.disk, copy.directory.path); }))
-                found_[copy.key].push_back(moved->second);
+            const auto is_empty = [&] { return !has_records(world_.disk, copy.directory.path); };
+            if (moved != empty_elsewhere.end() && !found_.contains(copy.key))
+                if (co_await runtime::run_blocking(world_.disk, shard_, is_empty))
+                    found_[copy.key].push_back(moved->second);
             continue;
         }
         const std::string name = storage::partition_directory_name(
@@ -246,9 +247,10 @@ Task<Result<ReplicaStore::Keys>> ReplicaStore::place(const metadata::Image& imag
         to_assign[directory].push_back(key);
     }
     // These are placed again when the metadata shows them as given up.
-    if (!to_give_up.empty() && co_await assign_unplaced(to_give_up, metadata::replaced_directory))
-        log::warn("{} in a log directory that is gone, and will be copied from the leaders",
-                  counted(to_give_up.size(), "replica was", "replicas were"));
+    if (!to_give_up.empty())
+        if (co_await assign_unplaced(to_give_up, metadata::replaced_directory))
+            log::warn("{} in a log directory that is gone, and will be copied from the leaders",
+                      counted(to_give_up.size(), "replica was", "replicas were"));
     for (const auto& [directory, assigned] : to_assign) {
         if (!co_await assign_unplaced(assigned, members_[directory].directory.id())) continue;
         for (const PartitionKey& key : assigned) {
@@ -263,7 +265,8 @@ Task<Result<ReplicaStore::Keys>> ReplicaStore::place(const metadata::Image& imag
 
 Task<bool> ReplicaStore::assign_unplaced(const Keys& keys, Uuid directory) {
     // After one timeout the others do not hold up the metadata any longer.
-    if (next_placement_ == runtime::never && co_await ports_.assign(keys, directory)) co_return true;
+    if (next_placement_ == runtime::never)
+        if (co_await ports_.assign(keys, directory)) co_return true;
     unplaced_.insert(keys.begin(), keys.end());
     next_placement_ = runtime::after(shard_.now(), report_backoff);
     changed_.notify_all();
@@ -298,7 +301,8 @@ Task<void> ReplicaStore::report_directories(runtime::Gate::Hold hold) {
     while (!closing_) {
         if (shard_.now() >= next_placement_) ports_.on_retry_due();
         if (!may_report_ || unchecked_keys_.empty()) {
-            co_await changed_.wait(shard_.now() < next_placement_ ? next_placement_ : runtime::never);
+            const runtime::TimePoint deadline = shard_.now() < next_placement_ ? next_placement_ : runtime::never;
+            co_await changed_.wait(deadline);
             continue;
         }
         const std::shared_ptr<const metadata::Image> image = ports_.published();
@@ -313,7 +317,8 @@ Task<void> ReplicaStore::report_directories(runtime::Gate::Hold hold) {
                 misplaced[*home].push_back(key);
         }
         for (const auto& [home, keys] : misplaced) {
-            if (!closing_ && co_await ports_.assign(keys, members_[home].directory.id())) continue;
+            if (!closing_)
+                if (co_await ports_.assign(keys, members_[home].directory.id())) continue;
             unchecked_keys_.insert(keys.begin(), keys.end());
             if (!closing_) co_await changed_.wait(runtime::after(shard_.now(), report_backoff));
         }

@@ -23,7 +23,8 @@ class TopicDirectory final : public Directory {
     runtime::Task<Result<Listing>> find(std::string context, std::set<schema::SchemaId> ids,
                                         bool needs_proof) override {
         // A proof is about the last read, so one must come first.
-        Outcome<> current = needs_proof || !replica_.is_loaded() ? co_await replica_.catch_up() : Outcome<>();
+        Outcome<> current;
+        if (needs_proof || !replica_.is_loaded()) current = co_await replica_.catch_up();
         if (current && needs_proof) current = co_await replica_.catch_up_with_proof();
         if (!current) co_return fail(Errc::would_block, current.error().message);
         Listing listing{.revision = replica_.revision()};

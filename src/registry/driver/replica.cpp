@@ -119,8 +119,10 @@ Task<Outcome<>> Replica::catch_up() {
 Task<Outcome<>> Replica::catch_up(TimePoint deadline) {
     const std::uint64_t round = wanted_round_ = begun_round_ + 1;
     round_wanted_.notify_all();
-    while (completed_round_ < round || !is_loaded_)
-        if (is_stopping_ || !co_await round_completed_.wait(deadline)) co_return unavailable(last_failure_);
+    while (completed_round_ < round || !is_loaded_) {
+        if (is_stopping_) co_return unavailable(last_failure_);
+        if (!co_await round_completed_.wait(deadline)) co_return unavailable(last_failure_);
+    }
     co_return Outcome<>();
 }
 
@@ -137,9 +139,11 @@ Task<Outcome<>> Replica::catch_up_with_proof() {
 
 Task<Outcome<Change>> Replica::write(std::function<Outcome<Change>()> decide) {
     const TimePoint deadline = shard_.now() + write_timeout;
-    while (is_writing_)
-        if (is_stopping_ || !co_await turn_ended_.wait(deadline))
-            co_return problem(Code::timed_out, "Earlier changes of the registry have not ended in time. Try again.");
+    while (is_writing_) {
+        if (!is_stopping_)
+            if (co_await turn_ended_.wait(deadline)) continue;
+        co_return problem(Code::timed_out, "Earlier changes of the registry have not ended in time. Try again.");
+    }
     is_writing_ = true;
     Outcome<Change> change = co_await write_in_turn(decide, deadline);
     attempt_.reset();

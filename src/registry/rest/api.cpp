@@ -111,8 +111,9 @@ Task<Outcome<>> Api::authorize_options(const http::Principal& principal, const R
     const bool is_import = is_registration ? number_of(call.body, "id") > 0
                                            : route.handler == handlers::put_mode &&
                                                  is_import_mode(string_of(call.body, "mode").value_or(""));
-    if (is_import && !co_await users_.allows(principal, http::Operation::alter_configs, std::nullopt))
-        co_return denied("AlterConfigs on the cluster, which an import needs");
+    if (is_import)
+        if (!co_await users_.allows(principal, http::Operation::alter_configs, std::nullopt))
+            co_return denied("AlterConfigs on the cluster, which an import needs");
     // Skipping the check of compatibility equals setting the level NONE.
     if (is_registration && call.flag("force")) co_return co_await authorize(principal, Need::alter_configs, call);
     co_return Outcome<>();

@@ -121,7 +121,8 @@ Task<void> Backups::run() {
         const std::optional<TopicId> owner = find_owner();
         if (writer_ && writer_->owner() != owner) writer_.reset();
         if (writes_backups_) overdue_at_ = began + time_for_packs(interval_) + shortest_backup_interval;
-        backup::RoundReport report = owner ? co_await run_round(*owner) : backup::RoundReport();
+        backup::RoundReport report;
+        if (owner) report = co_await run_round(*owner);
         if (scheduler_.is_stopped()) break;
         // The topic is created within moments, so only a second round without it is a failure.
         if (std::exchange(has_lacked_topic, !owner && owes_backups()) && has_lacked_topic)
@@ -136,7 +137,8 @@ Task<void> Backups::run() {
         const runtime::TimePoint regular =
             std::max(runtime::after(began, interval_), runtime::after(shard_.now(), interval_ / 10));
         const runtime::TimePoint earliest = std::min(soon, regular);
-        while (co_await scheduler_.wait(has_changes_ || is_early ? earliest : regular)) {
+        const auto next_round = [&] { return has_changes_ || is_early ? earliest : regular; };
+        while (co_await scheduler_.wait(next_round())) {
         }
     }
 }

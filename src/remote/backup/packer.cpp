@@ -241,7 +241,8 @@ Task<PackResponse> Packer::serve(const protocol::BackUpRecordsRequest& request) 
     }
     found.clear();
     response.pack_bytes = std::ssize(pack.bytes);
-    const Result<> uploaded = pack.bytes.empty() ? Result<>() : co_await upload(request, pack.bytes);
+    Result<> uploaded;
+    if (!pack.bytes.empty()) uploaded = co_await upload(request, pack.bytes);
     if (packs) is_packing_ = false;
     co_return uploaded ? std::move(response) : pack_error(ErrorCode::kafka_storage_error, uploaded.error().message);
 }

@@ -75,7 +75,8 @@ Task<void> Feed::follow(NodeId leader, [[maybe_unused]] runtime::Gate::Hold hold
         }
         if (unbounded.empty() && positions.empty()) break;
         if (!unbounded.empty()) co_await find_bounds(topic, leader, std::move(unbounded));
-        const bool has_read = !positions.empty() && co_await poll(topic, leader, std::move(positions));
+        bool has_read = false;
+        if (!positions.empty()) has_read = co_await poll(topic, leader, std::move(positions));
         if (!has_read && !is_closed_) co_await closed_.wait(shard_.now() + poll_backoff);
     }
     followed_.erase(leader);

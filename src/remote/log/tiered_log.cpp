@@ -94,7 +94,8 @@ std::optional<Offset> TieredLog::copied_end() {
 Task<void> TieredLog::run([[maybe_unused]] std::shared_ptr<TieredLog> self, [[maybe_unused]] runtime::Gate::Hold hold) {
     for (runtime::Backoff backoff(first_round_backoff); !is_closed_;) {
         is_due_ = false;
-        const Result<bool> has_more = is_active() ? co_await work() : false;
+        Result<bool> has_more = false;
+        if (is_active()) has_more = co_await work();
         if (is_closed_) break;
         note_outcome(has_more);
         const bool backs_off = !has_more || unknown_since_;

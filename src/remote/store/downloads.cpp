@@ -284,7 +284,8 @@ void Downloads::start_upkeep() {
 
 Task<void> Downloads::run_upkeep() {
     while (!scheduler_.is_stopped() && !(pieces_.empty() && indexes_.empty())) {
-        co_await scheduler_.wait(shard_.now() + (pieces_.empty() ? retry_interval : upkeep_interval));
+        const runtime::Duration interval = pieces_.empty() ? retry_interval : upkeep_interval;
+        co_await scheduler_.wait(shard_.now() + interval);
         drop_idle();
         admit_queued();
     }

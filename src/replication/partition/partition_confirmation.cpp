@@ -38,7 +38,8 @@ runtime::Task<protocol::ErrorCode> Partition::confirm_leadership(Confirmation wa
     bool is_confirmed = by_followers && has_enough();
     if (!is_confirmed && is_leading() && (by_followers || wanted.followers_deadline != runtime::never)) {
         is_confirmed = co_await tools_.confirm_session(wanted.since, wanted.deadline);
-        if (!is_confirmed && co_await wait_for_followers(wanted.since, wanted.deadline)) is_confirmed = has_enough();
+        if (!is_confirmed)
+            if (co_await wait_for_followers(wanted.since, wanted.deadline)) is_confirmed = has_enough();
     }
     if (const ErrorCode error = check_serving(no_leader_epoch); error != ErrorCode::none) co_return error;
     if (core_.leader_epoch() != epoch) co_return ErrorCode::not_leader_or_follower;

@@ -48,8 +48,9 @@ Task<void> SharePartition::load([[maybe_unused]] std::shared_ptr<SharePartition>
     state_epoch_ = stored.state_epoch;
     if (stored.start < Offset(0)) {
         const std::optional<Offset> start = co_await resolve_start();
+        if (!start) co_return;
         // Store it before serving. Otherwise the next leader would resolve `latest` again and skip records.
-        if (!start || !co_await write({.start = *start, .finished = 0, .ranges = {}}, *start)) co_return;
+        if (!co_await write({.start = *start, .finished = 0, .ranges = {}}, *start)) co_return;
         stored.start = *start;
     }
     deliveries_.emplace(stored.start, stored.ranges, settings_.rules, tools_.counters);

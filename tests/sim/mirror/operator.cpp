@@ -170,7 +170,8 @@ class MirrorOperator {
     }
 
     Task<Outcome<>> try_to_switch() {
-        co_return co_await obey(co_await client::switch_roles(at(copy()), at(mirror_.source)));
+        Outcome<> switched = co_await client::switch_roles(at(copy()), at(mirror_.source));
+        co_return co_await obey(std::move(switched));
     }
 
     /// A new leader of the source may not know of the last trim, and then has older records than the copy.

@@ -96,7 +96,8 @@ class Restore {
             });
         });
         if (is_interrupted) {
-            co_await desk_.sleep(random_.duration(1ms, random_.coin() ? 100ms : 800ms));
+            const auto longest = random_.coin() ? 100ms : 800ms;
+            co_await desk_.sleep(random_.duration(1ms, longest));
         } else {
             co_await desk_.await([this] { return attempt_.outcome ? "" : "the command runs"; });
         }

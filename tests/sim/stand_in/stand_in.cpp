@@ -107,7 +107,8 @@ class StandIn final : public BrokerProcess {
             Bytes frame(load_big_endian<std::uint32_t>(size.data()));
             if (!co_await read_exactly(*stream, frame)) co_return;
             const Bytes answer = co_await self.answer(frame);
-            if (!answer.empty() && !co_await write_all(*stream, answer)) co_return;
+            if (answer.empty()) continue;
+            if (!co_await write_all(*stream, answer)) co_return;
         }
     }
 

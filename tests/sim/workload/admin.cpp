@@ -124,7 +124,8 @@ Task<> recreate_topics(Workload& workload, runtime::World world, std::vector<std
             rpc = co_await connect_any(session);
             co_await delete_once(session, rpc, {.name = std::nullopt, .topic_id = first});
             co_await create(session, plan);
-            id = co_await find_id(session, co_await session.connect({}), name);
+            std::shared_ptr<Rpc> other = co_await session.connect({});
+            id = co_await find_id(session, std::move(other), name);
         }
         recreated.push_back(name);
     }

@@ -93,11 +93,13 @@ class ConsumerMember {
             if (!was_silent || session_.random().coin()) co_await beat();
             if (epoch_ != joining_epoch) {
                 co_await learn_offsets();
-                if (session_.random().coin() && !co_await commit()) co_return false;
+                if (session_.random().coin())
+                    if (!co_await commit()) co_return false;
                 if (converges() || session_.random().chance(100)) co_await look_at_group();
             }
             was_silent = !converges() && session_.random().chance(20);
-            co_await session_.pause(milliseconds(1), was_silent ? 3 * plan_.session_timeout : interval_);
+            const auto longest = was_silent ? 3 * plan_.session_timeout : interval_;
+            co_await session_.pause(milliseconds(1), longest);
         }
         co_return true;
     }

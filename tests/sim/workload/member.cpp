@@ -128,7 +128,9 @@ class Member {
         co_await client_.find();
         std::vector<std::string> members;
         const std::int32_t former = generation_;
-        if (!co_await join(members) || !co_await sync(members)) {
+        bool has_joined = co_await join(members);
+        if (has_joined) has_joined = co_await sync(members);
+        if (!has_joined) {
             co_await session_.pause(milliseconds(1), milliseconds(100));
             co_return false;
         }
@@ -263,7 +265,11 @@ class Member {
             // Silent for longer than its session: it comes back as a stranger, and must be told so.
             if (session_.random().chance(20))
                 co_await session_.pause(milliseconds(session_ms), milliseconds(3 * session_ms));
-            const bool goes_on = session_.random().chance(600) ? co_await beat() : co_await commit();
+            bool goes_on = false;
+            if (session_.random().chance(600))
+                goes_on = co_await beat();
+            else
+                goes_on = co_await commit();
             if (!goes_on) co_return;
         }
         if (session_.random().chance(200)) co_await leave();

@@ -16,8 +16,9 @@ runtime::Task<> hold_connection(Workload& workload, runtime::World world, runtim
         if (!rpc || !rpc->is_open()) {
             const TimePoint deadline = shard.now() + workload.patience;
             rpc = (co_await Rpc::open(world, broker, "holder", deadline)).value_or(nullptr);
-            if (rpc && !co_await rpc->ask(protocol::ApiVersionsRequest(), 0, deadline))
-                workload.simulation.count("connection rejected at the limit");
+            if (rpc)
+                if (!co_await rpc->ask(protocol::ApiVersionsRequest(), 0, deadline))
+                    workload.simulation.count("connection rejected at the limit");
         }
         co_await runtime::sleep_until(shard,
                                       shard.now() + std::chrono::milliseconds(500 + shard.random().below(1'000)));

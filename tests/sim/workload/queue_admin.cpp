@@ -125,7 +125,8 @@ class QueueAdmin {
         queue_.is_over = true;
         complaint = "the share group is not deleted";
         for (;;) {
-            if (queue_.active <= 0 && co_await try_delete()) break;
+            if (queue_.active <= 0)
+                if (co_await try_delete()) break;
             co_await pause();
         }
         std::optional<PartitionOffsets> rest;

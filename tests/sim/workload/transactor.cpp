@@ -181,9 +181,11 @@ class Transactor {
         model().begun(id, partitions);
         if (!co_await add(partitions)) co_return false;
         for (std::size_t i = 0; i < plan_.partitions.size(); ++i)
-            if (partitions.contains(plan_.partitions[i]) && !co_await write(i, id)) co_return false;
+            if (partitions.contains(plan_.partitions[i]))
+                if (!co_await write(i, id)) co_return false;
         const bool commits_offset = coordinator_.random().coin() || plan_.always_commits_offsets;
-        if (commits_offset && !co_await commit_offset(id)) co_return false;
+        if (commits_offset)
+            if (!co_await commit_offset(id)) co_return false;
         // Leaders and coordinators move meanwhile.
         if (coordinator_.random().chance(100)) co_await coordinator_.pause(milliseconds(0), longest_wait);
         // A program that ends in the midst of a transaction.
@@ -282,7 +284,8 @@ class Transactor {
         request.producer_epoch = epoch_;
         request.group_id = Text(plan_.group());
         const auto answer = co_await ask(coordinator_, std::move(request), last_version);
-        co_return co_await find_again(answer ? answer->message.error_code : ErrorCode::network_exception);
+        const ErrorCode error = answer ? answer->message.error_code : ErrorCode::network_exception;
+        co_return co_await find_again(error);
     }
     Task<ErrorCode> commit_offset_once(RecordId id) {
         protocol::TxnOffsetCommitRequest request;
@@ -304,8 +307,8 @@ class Transactor {
 
     Task<bool> end(RecordId id, bool commit) {
         if (commit) model().commit_attempted(id);
-        const bool is_ended =
-            co_await repeat(commit ? "commit transaction" : "abort transaction", [&] { return end_once(commit); });
+        const std::string_view what = commit ? "commit transaction" : "abort transaction";
+        const bool is_ended = co_await repeat(what, [&] { return end_once(commit); });
         if (commit && is_ended) model().committed(id);
         co_return is_ended;
     }
@@ -316,7 +319,8 @@ class Transactor {
         request.producer_epoch = epoch_;
         request.committed = commit;
         const auto answer = co_await ask(coordinator_, std::move(request), last_end_of_version_1);
-        co_return co_await find_again(answer ? answer->message.error_code : ErrorCode::network_exception);
+        const ErrorCode error = answer ? answer->message.error_code : ErrorCode::network_exception;
+        co_return co_await find_again(error);
     }
 
     const std::string name_;

@@ -44,7 +44,8 @@ class HttpServer : public testing::Test {
             const auto count = stream.try_read_some(buffer);
             if (count && *count == 0) co_return answer;
             if (count) answer += text_of(ByteView(buffer).first(*count));
-            if (!count && co_await is_over(stream, count.error())) co_return answer;
+            if (!count)
+                if (co_await is_over(stream, count.error())) co_return answer;
         }
     }
     static void write(Stream& stream, std::string_view text) {
@@ -58,8 +59,11 @@ class HttpServer : public testing::Test {
         while (!input.ends_with(end)) {
             std::array<std::uint8_t, 1> byte;
             const auto count = stream.try_read_some(byte);
-            if (count ? *count == 0 : co_await is_over(stream, count.error())) break;
-            if (count) input += text_of(byte);
+            if (count && *count == 0) break;
+            if (count)
+                input += text_of(byte);
+            else if (co_await is_over(stream, count.error()))
+                break;
         }
         co_return input;
     }

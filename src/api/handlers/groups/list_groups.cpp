@@ -18,7 +18,8 @@ Answer<protocol::ListGroupsResponse> list_groups(Call& call, protocol::ListGroup
             // The partition's next leader lists its groups. A broker that is only cut off may have no successor.
             if (is_away && call.shell.node.view(call.shard()).groups.find(index) == nullptr) continue;
             // A damaged partition must not hide the groups of all others.
-            if (is_away && co_await driver->has_failed(call.shard())) continue;
+            if (is_away)
+                if (co_await driver->has_failed(call.shard())) continue;
             response.groups.clear();
             response.error_code = is_away ? ErrorCode::coordinator_not_available : coordinator_error(listed.error());
             co_return response;
