@@ -81,9 +81,8 @@ std::optional<std::string> environment_variable(const std::string& name) {
 }
 
 Result<> apply_overrides(const std::vector<std::string>& overrides, Properties& properties) {
-    constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
-    for (std::string each : overrides) {
-        if (each.starts_with(byte_order_mark)) each.erase(0, byte_order_mark.size());  // of a file that a script reads
+    for (const std::string& argument : overrides) {
+        const std::string each(without_utf8_mark(argument));  // a script may have read it from a file
         const std::size_t equals = each.find('=');
         if (equals == std::string::npos || equals == 0)
             return fail(Errc::invalid, fmt::format("--override {}: it must be key=value", each));

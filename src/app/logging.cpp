@@ -23,10 +23,8 @@ namespace {
 constexpr const char* json_logger_name = "json";
 
 /// Returns a JSON string with its quotes. Clients may send names that are not UTF-8, which JSON cannot hold.
-std::string json_string(std::string text) {
-    const auto is_not_ascii = [](unsigned char byte) { return byte >= 0x80; };
-    if (!is_utf8(text)) std::ranges::replace_if(text, is_not_ascii, '?');
-    return Json().value(text).take();
+std::string json_string(std::string_view text) {
+    return Json().value(as_utf8(text)).take();
 }
 
 /// Lines that nobody reads are dropped, and counted where the next one can be written.

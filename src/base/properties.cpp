@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <charconv>
 #include <cstdint>
 #include <optional>
 
@@ -6,6 +7,7 @@
 
 #include <moldau/base/properties.h>
 #include <moldau/base/text.h>
+#include <moldau/base/utf8.h>
 
 namespace moldau {
 namespace {
@@ -17,21 +19,11 @@ constexpr bool ends_line(char16_t c) {
     return c == u'\n' || c == u'\r';
 }
 
-std::optional<unsigned> hexadecimal_digit(char16_t c) {
-    if (c >= u'0' && c <= u'9') return c - u'0';
-    if (c >= u'a' && c <= u'f') return c - u'a' + 10;
-    if (c >= u'A' && c <= u'F') return c - u'A' + 10;
-    return std::nullopt;
-}
-
-std::optional<char16_t> unicode_escape(std::u16string_view digits) {
-    if (digits.size() < 4) return std::nullopt;
-    unsigned code = 0;
-    for (const char16_t each : digits.substr(0, 4)) {
-        const auto digit = hexadecimal_digit(each);
-        if (!digit) return std::nullopt;
-        code = (code << 4) | *digit;
-    }
+std::optional<char16_t> unicode_escape(std::u16string_view text) {
+    const std::string digits = to_utf8(text.substr(0, 4));
+    std::uint16_t code = 0;
+    if (std::from_chars(digits.data(), digits.data() + digits.size(), code, 16).ptr - digits.data() != 4)
+        return std::nullopt;
     return static_cast<char16_t>(code);
 }
 
@@ -57,9 +49,6 @@ class Parser {
         bool is_in_pem = false;
         std::string pasted_key;  // stands for the PEM lines that were read last
         while (next_logical_line()) {
-            if (line_.contains(u'\0'))
-                return fail(Errc::invalid,
-                            fmt::format("line {} has a zero byte: the file is damaged, or is no text", number_));
             const std::string line = to_utf8(line_);
             const bool is_pem = is_pem_text(line, is_in_pem);
             is_in_pem = (is_pem || line.contains("-----BEGIN ")) && !line.contains("-----END ");
@@ -183,7 +172,11 @@ class Parser {
 
 Result<Properties> parse_properties(std::string_view bytes, Charset charset) {
     MOLDAU_TRY(text, decode_text(bytes, charset));
-    return Parser(text).parse();
+    return Parser(to_utf16(text)).parse();
+}
+
+Result<Properties> parse_client_properties(std::string_view bytes) {
+    return parse_properties(bytes, is_utf8(bytes) ? Charset::utf_8 : Charset::latin_1);
 }
 
 }  // namespace moldau

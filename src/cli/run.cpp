@@ -69,8 +69,7 @@ CommandTask execute_over_network(const Plan& plan, OnlineWorld& world, const Cli
 /// The settings of the command line override those of the file.
 Result<> add_settings_of_file(runtime::Disk& disk, ConfigAlter& asked) {
     MOLDAU_TRY(content, runtime::read_whole(disk, asked.file, 1 << 20));
-    auto settings = parse_properties(text_of(content), Charset::utf_8);
-    if (!settings) settings = parse_properties(text_of(content));
+    auto settings = parse_client_properties(text_of(content));
     if (!settings) return std::unexpected(std::move(settings).error().within(asked.file));
     if (settings->empty()) return fail(Errc::invalid, asked.file + " has no settings; each is a line of key=value");
     for (const auto& [key, value] : asked.add) settings->erase(key);

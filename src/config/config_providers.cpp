@@ -153,7 +153,7 @@ class Resolver {
         MOLDAU_TRY(content, sources_.file(path));
         auto text = decode_text(content, Charset::utf_8);
         if (!text) return std::unexpected(std::move(text).error().within(path));
-        return to_utf8(*text);
+        return text;
     }
 
     const Properties& properties_;

@@ -15,21 +15,6 @@
 namespace moldau::declared {
 namespace {
 
-struct Character {
-    std::uint32_t code;
-    std::size_t bytes;
-};
-
-/// Requires: `text` is UTF-8 and not empty.
-Character first_character(std::string_view text) {
-    const auto lead = static_cast<unsigned char>(text.front());
-    if (lead < 0x80) return {lead, 1};
-    const std::size_t bytes = lead < 0xE0 ? 2 : lead < 0xF0 ? 3 : 4;
-    std::uint32_t code = lead & (0x7FU >> bytes);
-    for (const unsigned char next : text.substr(1, bytes - 1)) code = (code << 6) | (next & 0x3FU);
-    return {code, bytes};
-}
-
 /// YAML forbids these characters, or some of its readers take them for line ends.
 bool needs_escape(std::uint32_t code) {
     return code < ' ' || (code >= 0x7F && code <= 0x9F) || code == 0x2028 || code == 0x2029 || code == 0xFEFF ||
@@ -38,30 +23,24 @@ bool needs_escape(std::uint32_t code) {
 
 /// Requires: `text` is UTF-8.
 bool needs_escapes(std::string_view text, std::optional<std::uint32_t> allowed = std::nullopt) {
-    while (!text.empty()) {
-        const auto [code, bytes] = first_character(text);
-        if (needs_escape(code) && code != allowed) return true;
-        text.remove_prefix(bytes);
-    }
-    return false;
+    return std::ranges::any_of(to_utf16(text),
+                               [&](std::uint32_t code) { return needs_escape(code) && code != allowed; });
 }
 
 /// Requires: `text` is UTF-8.
 std::string double_quoted(std::string_view text) {
-    constexpr std::string_view with_short_escape = "\"\\\n\r\t";
-    constexpr std::string_view short_escapes = "\"\\nrt";
-    std::string quoted = "\"";
-    while (!text.empty()) {
-        const auto [code, bytes] = first_character(text);
-        if (const std::size_t index = with_short_escape.find(text.front()); index != std::string_view::npos)
-            quoted += {'\\', short_escapes[index]};
-        else if (needs_escape(code))
-            quoted += fmt::format("\\u{:04x}", code);
+    constexpr std::u16string_view with_short_escape = u"\"\\\n\r\t";
+    constexpr std::u16string_view short_escapes = u"\"\\nrt";
+    std::u16string quoted = u"\"";
+    for (const char16_t unit : to_utf16(text)) {
+        if (const std::size_t index = with_short_escape.find(unit); index != std::u16string_view::npos)
+            quoted += {u'\\', short_escapes[index]};
+        else if (needs_escape(unit))
+            quoted += to_utf16(fmt::format("\\u{:04x}", unsigned{unit}));
         else
-            quoted += text.substr(0, bytes);
-        text.remove_prefix(bytes);
+            quoted += unit;
     }
-    return quoted + "\"";
+    return to_utf8(quoted) + "\"";
 }
 
 /// Returns whether every reader of YAML takes the text for a text, also without quotes.

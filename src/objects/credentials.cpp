@@ -6,6 +6,7 @@
 #include <moldau/base/json_reader.h>
 #include <moldau/base/log.h>
 #include <moldau/base/percent_encoding.h>
+#include <moldau/base/text_encoding.h>
 #include <moldau/config/config_def.h>
 #include <moldau/objects/credentials.h>
 
@@ -198,7 +199,7 @@ Result<Credentials> CredentialChain::read_credentials_file() const {
 
 Result<std::string> CredentialChain::read_token(const std::string& path) const {
     MOLDAU_TRY(content, host_.read_file(path));
-    std::string token(trimmed(content.starts_with("\xef\xbb\xbf") ? content.substr(3) : content));
+    std::string token(trimmed(without_utf8_mark(content)));
     if (token.empty()) return fail(Errc::invalid, path + " is empty");
     return token;
 }

@@ -5,6 +5,7 @@
 #include <boost/json/basic_parser_impl.hpp>
 #include <fmt/format.h>
 
+#include <moldau/base/utf8.h>
 #include <moldau/schema/limits.h>
 
 namespace moldau::schema {
@@ -186,8 +187,7 @@ std::string excerpt(const JsonNode& node) {
     constexpr std::size_t max_bytes = 60;
     if (node.is_array()) return "an array";
     if (node.is_object()) return "an object";
-    std::size_t size = std::min(node.text.size(), max_bytes);
-    while (size < node.text.size() && (node.text[size] & 0xC0) == 0x80) --size;  // keeps a character whole
+    const std::size_t size = utf8_prefix(node.text, max_bytes).size();
     const std::string text = node.text.substr(0, size) + (size < node.text.size() ? "..." : "");
     return node.is_string() ? Json().value(text).take() : text;
 }

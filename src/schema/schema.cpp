@@ -1,4 +1,5 @@
 #include <moldau/base/text.h>
+#include <moldau/base/text_encoding.h>
 #include <moldau/base/utf8.h>
 #include <moldau/schema/schema.h>
 
@@ -77,7 +78,7 @@ std::vector<const Reference*> all_references(const std::vector<Reference>& refer
 
 Result<SchemaPtr> parse(Format format, std::string_view text, std::vector<Reference> references, Origin origin) {
     MOLDAU_CHECK(check_size("the schema", text.size()));
-    if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);
+    text = without_utf8_mark(text);
     if (text.find_first_not_of(" \t\r\n") == std::string_view::npos) return fail(Errc::invalid, "the schema is empty");
     if (!is_utf8(text)) return fail(Errc::invalid, "the schema is not UTF-8; save it in that encoding");
     MOLDAU_CHECK(check_references(format, references));

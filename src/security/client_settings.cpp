@@ -35,8 +35,7 @@ bool is_about_security(std::string_view key) {
 }
 
 Result<Properties> read_client_properties(std::string_view content, const Host& host) {
-    auto properties = parse_properties(content, Charset::utf_8);
-    if (!properties) properties = parse_properties(content, Charset::latin_1);
+    auto properties = parse_client_properties(content);
     if (!properties) return properties;
     MOLDAU_CHECK(metadata::resolve_variables(*properties, {host.variable, host.read_file}));
     for (const auto& [other_name, name] : synonyms) {

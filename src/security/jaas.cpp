@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include <moldau/base/text_encoding.h>
+#include <moldau/base/utf8.h>
 #include <moldau/config/listeners.h>
 #include <moldau/security/jaas.h>
 
@@ -121,7 +121,8 @@ Result<JaasEntry> parse_jaas_entry(std::string_view text) {
     return entry;
 }
 
-Result<JaasSections> parse_jaas_file(std::string_view text) {
+Result<JaasSections> parse_jaas_file(std::string_view bytes) {
+    MOLDAU_TRY(text, decode_text(bytes, Charset::unchecked));
     JaasParser parser(text);
     JaasSections sections;
     while (!parser.is_at_end()) {
@@ -131,6 +132,8 @@ Result<JaasSections> parse_jaas_file(std::string_view text) {
         if (!is_new) return parser.expected("each section only once");
         while (!parser.take('}')) {
             MOLDAU_TRY(entry, parser.entry());
+            if (!std::ranges::all_of(entry.options, [](const auto& option) { return is_utf8(option.second); }))
+                return parser.expected("values in UTF-8 before the ';'");
             section->second.push_back(std::move(entry));
         }
         parser.take(';');
@@ -145,13 +148,6 @@ std::string quote_for_jaas(std::string_view value) {
         text += character == '\n' ? 'n' : character;
     }
     return text + '"';
-}
-
-Result<std::string> file_as_text(std::string_view bytes) {
-    auto decoded = decode_text(bytes, Charset::utf_8);
-    if (!decoded) decoded = decode_text(bytes, Charset::latin_1);
-    if (!decoded) return std::unexpected(std::move(decoded).error());
-    return to_utf8(*decoded);
 }
 
 }  // namespace moldau::security

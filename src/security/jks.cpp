@@ -1,6 +1,6 @@
 #include "jks.h"
 
-#include <moldau/base/text_encoding.h>
+#include <moldau/base/utf8.h>
 #include <moldau/protocol/reader.h>
 #include <moldau/security/crypto.h>
 #include <moldau/security/openssl.h>
@@ -15,8 +15,7 @@ constexpr std::uint32_t certificate_entry_tag = 2;
 /// Java hashes passwords as UTF-16, big-endian.
 std::string java_characters(const std::string& password) {
     std::string bytes;
-    for (const char16_t unit : decode_text(password, Charset::utf_8).value_or(std::u16string()))
-        bytes += {static_cast<char>(unit >> 8), static_cast<char>(unit)};
+    for (const char16_t unit : to_utf16(password)) bytes += {static_cast<char>(unit >> 8), static_cast<char>(unit)};
     return bytes;
 }
 

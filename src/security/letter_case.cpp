@@ -4,7 +4,7 @@
 #include <clocale>
 #include <cwctype>
 
-#include <moldau/base/text_encoding.h>
+#include <moldau/base/utf8.h>
 
 namespace moldau::security {
 namespace {
@@ -22,19 +22,17 @@ std::optional<std::string> with_letter_case(std::string_view name, LetterCase wa
     static auto* const unicode = ::newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
     static auto* const ascii = ::newlocale(LC_CTYPE_MASK, "C", nullptr);
     auto* const locale = std::ranges::all_of(name, [](unsigned char c) { return c < 0x80; }) ? ascii : unicode;
-    // The prefix keeps a name's first character from being taken for a byte order mark, or for a sign of UTF-16.
-    constexpr std::string_view prefix = "  ";
-    const auto text = decode_text(std::string(prefix).append(name), Charset::utf_8);
-    if (!text || locale == nullptr) return std::nullopt;
+    if (!is_utf8(name) || locale == nullptr) return std::nullopt;
 
+    const std::u16string text = to_utf16(name);
     std::u16string changed;
-    for (std::size_t at = prefix.size(); at < text->size(); ++at) {
-        const char16_t letter = (*text)[at];
+    for (std::size_t at = 0; at < text.size(); ++at) {
+        const char16_t letter = text[at];
         if (wanted == LetterCase::upper) {
             changed += letter == u'ß' ? u"SS" : std::u16string(1, static_cast<char16_t>(::towupper_l(letter, locale)));
         } else if (letter == u'İ') {
             changed += u"i\u0307";
-        } else if (letter == u'Σ' && ends_a_word(*text, at, locale)) {
+        } else if (letter == u'Σ' && ends_a_word(text, at, locale)) {
             changed += u'ς';
         } else {
             changed += static_cast<char16_t>(::towlower_l(letter, locale));

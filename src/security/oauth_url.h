@@ -4,6 +4,7 @@
 
 #include <moldau/base/base64.h>
 #include <moldau/base/percent_encoding.h>
+#include <moldau/base/text_encoding.h>
 #include <moldau/security/host.h>
 #include <moldau/security/jaas.h>
 
@@ -29,7 +30,8 @@ inline bool is_file_url(std::string_view url) {
 inline Result<std::string> load_url(const Host& host, const HttpRequest& request) {
     if (!is_file_url(request.url)) return host.fetch(request);
     const std::size_t path = request.url.starts_with("file:///") ? 7 : 5;
-    return host.read_file(request.url.substr(path)).and_then(file_as_text);
+    MOLDAU_TRY(bytes, host.read_file(request.url.substr(path)));
+    return decode_text(bytes, Charset::utf_8);
 }
 
 }  // namespace moldau::security

@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 
 #include <moldau/base/number.h>
+#include <moldau/base/text_encoding.h>
 #include <moldau/config/config_def.h>
 #include <moldau/config/listeners.h>
 #include <moldau/security/authority.h>
@@ -66,7 +67,8 @@ Result<std::string> StoreSource::read(const Host& host) const {
     if (files.size() == 1 && pem.empty()) return host.read_file(files.front());
     std::string text = pem;
     for (const std::string& file : files) {
-        MOLDAU_TRY(part, host.read_file(file).and_then(file_as_text));
+        MOLDAU_TRY(bytes, host.read_file(file));
+        MOLDAU_TRY(part, decode_text(bytes, Charset::unchecked));
         text += part + "\n";
     }
     return text;
@@ -225,7 +227,7 @@ Result<JaasSections> read_jaas_file(const Scope& scope, const Host& host, std::s
     path = scope.get("moldau.jaas.file");
     if (path.empty()) path = java_property(host, "java.security.auth.login.config");
     if (path.empty()) return JaasSections();
-    auto sections = host.read_file(path).and_then(file_as_text).and_then(parse_jaas_file);
+    auto sections = host.read_file(path).and_then(parse_jaas_file);
     if (!sections) return std::unexpected(std::move(sections).error().within("the JAAS file " + path));
     // Java would replace it. As plain text it would be a password that everybody can guess.
     for (const auto& [section, entries] : *sections)

@@ -6,6 +6,7 @@
 #include <openssl/provider.h>
 #include <openssl/x509v3.h>
 
+#include <moldau/base/text_encoding.h>
 #include <moldau/security/jaas.h>
 #include <moldau/security/stores.h>
 
@@ -206,9 +207,10 @@ Result<> read_any_format(std::string_view content, StoreReading& reading) {
     if (const Owned<PKCS12, PKCS12_free> file{d2i_PKCS12_bio(reader_of(content).get(), nullptr)})
         return read_pkcs12(file.get(), reading);
     if (X509* single = d2i_X509_bio(reader_of(content).get(), nullptr)) return reading.add_certificate(single);
-    const Result<std::string> text = file_as_text(content);
-    if (!text || !text->contains("-----BEGIN ")) return fail(Errc::invalid, "it is neither PEM nor PKCS12 nor JKS");
-    return read_pem(*text, reading);
+    // Some programs write a zero byte after PEM.
+    const std::string text = decode_text(content, Charset::unchecked).value_or(std::string(content));
+    if (!text.contains("-----BEGIN ")) return fail(Errc::invalid, "it is neither PEM nor PKCS12 nor JKS");
+    return read_pem(text, reading);
 }
 
 Result<> read_store(std::string_view content, StoreReading& reading) {

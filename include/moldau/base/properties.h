@@ -23,4 +23,7 @@ inline std::string property_of(const Properties& properties, std::string_view ke
 /// its configuration as ISO-8859-1. The last of several lines with one key counts. Errc::invalid names the line.
 Result<Properties> parse_properties(std::string_view bytes, Charset charset = Charset::latin_1);
 
+/// Reads UTF-8, or else ISO-8859-1, because librdkafka's files have the first and those of Java's tools the second.
+Result<Properties> parse_client_properties(std::string_view bytes);
+
 }  // namespace moldau

@@ -1,6 +1,5 @@
 #pragma once
-// Bytes of text files as editors, Windows and spreadsheets save them: with a byte order mark, in UTF-16, UTF-8 or
-// ISO-8859-1. Pure.
+// Turns the bytes of a file into text. Pure.
 
 #include <string>
 #include <string_view>
@@ -9,17 +8,22 @@
 
 namespace moldau {
 
-/// How to read bytes that are not UTF-16.
+/// The encoding of a file that lacks the byte order mark of UTF-16.
 enum class Charset {
-    latin_1,  ///< each byte is a character: ISO-8859-1
     utf_8,
+    latin_1,    ///< ISO-8859-1, as Java reads properties
+    unchecked,  ///< UTF-8 whose parser checks the values, so that comments may have any bytes
 };
 
-/// Returns the characters of `bytes`, without a byte order mark. UTF-16 is recognised by its mark, or by the zero byte
-/// in its first character. Errc::invalid for UTF-32, for broken UTF-16, and for broken UTF-8 under Charset::utf_8.
-Result<std::u16string> decode_text(std::string_view bytes, Charset charset);
+/// Returns UTF-8 without a byte order mark. Errc::invalid names the line that has a zero byte, or is not UTF-8.
+Result<std::string> decode_text(std::string_view bytes, Charset charset);
 
-/// Returns UTF-8. Half a surrogate pair becomes '?', as in Java.
-std::string to_utf8(std::u16string_view text);
+constexpr bool has_utf16_mark(std::string_view bytes) {
+    return bytes.starts_with("\xFF\xFE") || bytes.starts_with("\xFE\xFF");
+}
+
+constexpr std::string_view without_utf8_mark(std::string_view text) {
+    return text.starts_with("\xEF\xBB\xBF") ? text.substr(3) : text;
+}
 
 }  // namespace moldau

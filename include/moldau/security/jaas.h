@@ -24,13 +24,10 @@ Result<JaasEntry> parse_jaas_entry(std::string_view text);
 
 using JaasSections = std::map<std::string, std::vector<JaasEntry>, std::less<>>;
 
-/// Parses `Name { entry … };` any number of times. `text` is UTF-8.
-Result<JaasSections> parse_jaas_file(std::string_view text);
+/// Parses `Name { entry … };` any number of times.
+Result<JaasSections> parse_jaas_file(std::string_view bytes);
 
 /// Returns `value` in quotes, as the parser reads it.
 std::string quote_for_jaas(std::string_view value);
-
-/// Returns the text of a file as UTF-8, whether it was saved as UTF-8, UTF-16 or ISO-8859-1.
-Result<std::string> file_as_text(std::string_view bytes);
 
 }  // namespace moldau::security

@@ -30,7 +30,7 @@ void add_record_options(CLI::App& command, Produce& asked) {
     optional_text("--null", asked.null_marker, "Send a key or value that equals this text as null");
     command.add_flag("--raw", asked.raw,
                      "Send the bytes of each line unchanged. Without this flag, Windows carriage returns and a byte "
-                     "order mark are removed, and UTF-16 is rejected");
+                     "order mark are removed, and input with the mark of UTF-16 is rejected");
     const auto parse_header = [](std::string_view text) -> Result<KeyValues> {
         MOLDAU_TRY(header, parse_key_value(text));
         return KeyValues{std::move(header)};

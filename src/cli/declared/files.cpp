@@ -3,10 +3,10 @@
 #include <filesystem>
 #include <set>
 
+#include <moldau/base/text_encoding.h>
 #include <moldau/declared/declaration_reader.h>
 #include <moldau/posix/private_files.h>
 
-#include "input/encoding.h"
 #include "input/standard_input.h"
 #include "schemas/schema_file.h"
 #include "security/commands.h"
@@ -77,7 +77,7 @@ Outcome<> read_declaring_file(Environment& environment, const std::string& file,
                       fmt::format("{} is larger than {} MiB; split it", name, max_yaml_bytes >> 20));
     // A failed command before a pipe or a redirection leaves this, and --prune would delete the missing objects.
     if (bytes->empty()) return failed(FailureKind::invalid, name + " is empty");
-    Result<std::string> text = utf8_of(*bytes);
+    Result<std::string> text = decode_text(*bytes, Charset::unchecked);
     if (!text) return failed(FailureKind::invalid, std::move(text).error().within(name).message);
     return reader.read(name, *text, sources_beside(file, environment));
 }

@@ -8,11 +8,11 @@
 #include <fmt/ranges.h>
 
 #include <moldau/base/text.h>
+#include <moldau/base/text_encoding.h>
 #include <moldau/protocol/text.h>
 #include <moldau/runtime/disk.h>
 
 #include "groups/offset_json.h"
-#include "input/encoding.h"
 #include "input/rows.h"
 #include "output/csv.h"
 
@@ -75,7 +75,7 @@ Result<> add_row(const Row& row, const Columns& columns, OffsetFile& file) {
 }  // namespace
 
 Result<OffsetFile> parse_offset_file(std::string_view text) {
-    MOLDAU_TRY(decoded, utf8_of(text));
+    MOLDAU_TRY(decoded, decode_text(text, Charset::utf_8));
     const std::size_t begin = decoded.find_first_not_of(" \t\r\n");
     if (begin != std::string::npos && decoded[begin] == '{') {
         MOLDAU_TRY(offsets, parse_offset_json(decoded));

@@ -8,7 +8,6 @@
 
 #include <moldau/base/json.h>
 #include <moldau/base/number.h>
-#include <moldau/base/utf8.h>
 
 #include "output/csv.h"
 
@@ -147,14 +146,7 @@ class RowParser {
 }  // namespace
 
 Result<std::vector<Row>> parse_rows(std::string_view text) {
-    MOLDAU_TRY(rows, RowParser(text).parse());
-    for (const Row& row : rows)
-        for (const std::string& cell : row.cells)
-            if (!is_utf8(cell))
-                return fail(Errc::invalid, fmt::format("line {}: the text is not UTF-8; save the file as UTF-8, or "
-                                                       "convert it, such as with iconv -f WINDOWS-1252 -t UTF-8",
-                                                       row.line));
-    return rows;
+    return RowParser(text).parse();
 }
 
 Result<std::int64_t> parse_whole_cell(std::string_view cell) {

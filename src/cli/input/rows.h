@@ -17,7 +17,7 @@ struct Row {
 
 /// Reads rows with commas, semicolons or tabs between their cells; a first line "sep=;" names the separator. A cell may
 /// be quoted, and then hold separators, line ends and doubled quotes. Any line end counts, also within one text. Rows
-/// without content are left out. Errc::invalid names the line, also of text that is not UTF-8.
+/// without content are left out. Errc::invalid names the line.
 Result<std::vector<Row>> parse_rows(std::string_view text);
 
 /// Reads a whole number, also as "12.0". Errc::invalid names the value, and for one that a spreadsheet

@@ -86,8 +86,7 @@ Result<KeyValues> take_additions(ToolFlags& flags) {
     if (flags.has({"--add-config-file"})) {
         if (flags.has({"--add-config"})) return fail(Errc::invalid, "--add-config excludes --add-config-file");
         MOLDAU_TRY(content, flags.take_file("--add-config-file"));
-        auto settings = parse_properties(content, Charset::utf_8);
-        if (!settings) settings = parse_properties(content);
+        auto settings = parse_client_properties(content);
         if (!settings) return std::unexpected(std::move(settings).error().within("--add-config-file"));
         return KeyValues(settings->begin(), settings->end());
     }

@@ -1,9 +1,9 @@
 // The command line of kafka-reassign-partitions, and its files.
 
 #include <moldau/base/json_reader.h>
+#include <moldau/base/text_encoding.h>
 
 #include "arguments/values.h"
-#include "input/encoding.h"
 #include "kafka_tools/tools.h"
 
 namespace moldau::cli {
@@ -11,7 +11,7 @@ namespace {
 
 /// Reads {"version":1,"topics":[{"topic":"orders"}]}.
 Result<std::set<std::string>> parse_topics_to_move(std::string_view text) {
-    MOLDAU_TRY(decoded, utf8_of(text));
+    MOLDAU_TRY(decoded, decode_text(text, Charset::utf_8));
     MOLDAU_TRY(document, parse_json(decoded));
     const boost::json::value* entries = find_member(document, "topics");
     if (entries == nullptr || !entries->is_array()) return fail(Errc::invalid, R"(it has no list "topics")");

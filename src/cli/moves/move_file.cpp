@@ -2,9 +2,8 @@
 
 #include <moldau/base/json.h>
 #include <moldau/base/json_reader.h>
+#include <moldau/base/text_encoding.h>
 #include <moldau/protocol/text.h>
-
-#include "input/encoding.h"
 
 namespace moldau::cli {
 namespace {
@@ -56,7 +55,7 @@ void write_ids(Json& json, std::string_view name, const BrokerIds& ids) {
 }
 
 Result<Reassignment> parse_targets(std::string_view text, LogDirs log_dirs) {
-    MOLDAU_TRY(decoded, utf8_of(text));
+    MOLDAU_TRY(decoded, decode_text(text, Charset::utf_8));
     MOLDAU_TRY(document, parse_json(decoded));
     const boost::json::array* entries = array_member(document, "partitions");
     if (entries == nullptr) return fail(Errc::invalid, "it has no list \"partitions\"");

@@ -3,9 +3,8 @@
 #include <moldau/base/number.h>
 #include <moldau/base/plural.h>
 #include <moldau/base/text.h>
+#include <moldau/base/text_encoding.h>
 #include <moldau/base/utf8.h>
-
-#include "input/encoding.h"
 
 namespace moldau::cli {
 
@@ -92,12 +91,12 @@ Task<void> InputPump::take_text(std::string_view text) {
 void InputPump::take(std::string_view line) {
     if (!input_failure_.empty()) return;
     if (!asked_.raw && !check_text(line)) return;
+    if (!asked_.raw) line = without_utf8_mark(line);
     ++lines_;
     Result<> parsed = asked_.json ? json_parser_.parse(line, timestamp_, record_) : parser_.parse(line, record_);
     if (parsed && encoder_.is_used()) parsed = encoder_.encode(record_);
     if (!parsed) {
         // Blank lines between records with separators, or behind them.
-        if (line.starts_with(utf8_mark) && (encoder_.is_used() || asked_.json)) line.remove_prefix(utf8_mark.size());
         if (!asked_.raw && line.find_first_not_of(" \t\r") == std::string_view::npos) return;
         refuse(parsed.error().message);
         return;
@@ -162,7 +161,7 @@ void InputPump::take_last(std::string_view line) {
 }
 
 bool InputPump::check_text(std::string_view line) {
-    if (lines_ == 0 && is_utf16_or_utf32(line))
+    if (lines_ == 0 && has_utf16_mark(line))
         input_failure_ =
             "it is UTF-16 or UTF-32, which cannot be split into lines correctly: convert it to UTF-8, such as with "
             "iconv -f UTF-16 -t UTF-8, or send its bytes with --raw";
@@ -171,12 +170,13 @@ bool InputPump::check_text(std::string_view line) {
     if (lines_ == 0 && line.starts_with(R"({"topic":")") && line.contains(R"(,"offset":)"))
         context_.note(
             "moldau: each line is sent as a value; --json would read the records that 'consume --json' prints");
-    if (is_utf8_so_far_ && !asked_.value_schema && !is_utf8(line)) {
+    if (is_utf8_so_far_ && !asked_.value_schema && (!is_utf8(line) || line.contains('\0'))) {
         is_utf8_so_far_ = false;
+        const bool has_zero = line.contains('\0');
         context_.note(
-            "moldau: line {} is not UTF-8, and is sent as it is. Convert text first, such as with iconv -f "
-            "WINDOWS-1252 -t UTF-8; --raw is for binary data",
-            lines_ + 1);
+            "moldau: line {} {}, and is sent as it is. Convert text first, such as with iconv -f {} -t UTF-8; --raw is "
+            "for binary data",
+            lines_ + 1, has_zero ? "has a zero byte" : "is not UTF-8", has_zero ? "UTF-16LE" : "WINDOWS-1252");
     }
     return true;
 }

@@ -49,8 +49,8 @@ class InputPump {
     /// The line that no line feed ends.
     void take_last(std::string_view line);
     void refuse(const std::string& reason);
-    /// Whether the line can be sent as text. Other encodings than UTF-16 go out as they are, and the first such line is
-    /// told.
+    /// Returns false for input with the byte order mark of UTF-16. Other encodings are sent as they are, and the first
+    /// such line is reported.
     bool check_text(std::string_view line);
     std::int32_t partition_of(const LineRecord& record);
 

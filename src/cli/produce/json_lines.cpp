@@ -9,7 +9,6 @@
 #include <moldau/base/utf8.h>
 
 #include "arguments/times.h"
-#include "input/encoding.h"
 
 namespace moldau::cli {
 namespace {
@@ -73,7 +72,6 @@ boost::json::parse_options deep_json() {
 JsonLineParser::JsonLineParser(const Produce& format) : format_(format), parser_({}, deep_json()) {}
 
 Result<> JsonLineParser::parse(std::string_view line, Timestamp now, LineRecord& record) {
-    if (line.starts_with(utf8_mark)) line.remove_prefix(utf8_mark.size());
     line_.reset();
     parser_.reset();
     memory_.release();

@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "input/encoding.h"
-
 namespace moldau::cli {
 
 namespace {
@@ -38,10 +36,7 @@ Result<> LineParser::parse_headers(std::string_view text, LineRecord& record) co
 }
 
 Result<> LineParser::parse(std::string_view line, LineRecord& record) const {
-    if (!format_.raw) {
-        if (line.starts_with(utf8_mark)) line.remove_prefix(utf8_mark.size());
-        if (line.ends_with('\r')) line.remove_suffix(1);
-    }
+    if (!format_.raw && line.ends_with('\r')) line.remove_suffix(1);
     record.key.reset();
     record.headers.clear();
     for (const auto& [name, value] : format_.headers) record.headers.push_back({name, bytes_of(value)});

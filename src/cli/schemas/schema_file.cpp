@@ -1,10 +1,9 @@
 #include "schemas/schema_file.h"
 
-#include <moldau/base/utf8.h>
+#include <moldau/base/text_encoding.h>
 #include <moldau/posix/private_files.h>
 #include <moldau/schema/guess_format.h>
 
-#include "input/encoding.h"
 #include "input/standard_input.h"
 
 namespace moldau::cli {
@@ -24,10 +23,9 @@ Outcome<SchemaText> read_schema_file(Terminal& terminal, const SchemaFile& file)
     if (!bytes && bytes.error().code != Errc::invalid) return std::unexpected(failure_of(bytes.error()));
     if (!bytes || bytes->size() > max_schema_file_bytes)
         return wrong(fmt::format("a schema file may have at most {} bytes", schema::max_schema_bytes));
-    Result<std::string> text = utf8_of(*bytes);
+    Result<std::string> text = decode_text(*bytes, Charset::utf_8);
     if (!text) return wrong(text.error().message);
     if (text->empty()) return wrong("it is empty");
-    if (!is_utf8(*text)) return wrong("it is not UTF-8; convert it, such as with iconv -f WINDOWS-1252 -t UTF-8");
     const std::optional<schema::Format> format = file.format ? file.format : schema::guess_format(file.path, *text);
     if (!format)
         return failed(FailureKind::invalid,

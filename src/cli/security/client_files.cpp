@@ -3,6 +3,7 @@
 #include <moldau/base/base64.h>
 #include <moldau/base/number.h>
 #include <moldau/base/text_encoding.h>
+#include <moldau/base/utf8.h>
 #include <moldau/cli/security_host.h>
 #include <moldau/config/config_def.h>
 #include <moldau/posix/private_files.h>
@@ -92,8 +93,10 @@ Outcome<ClientSecurity> load_client_security(ConnectOptions& connect) {
 
 Outcome<std::string> read_password_file(const std::string& path) {
     constexpr std::size_t max_bytes = 64 * 1024;
-    const auto text = posix::read_small_file(path, max_bytes).and_then(security::file_as_text);
-    if (!text) return std::unexpected(failure_of(text.error()));
+    const auto bytes = posix::read_small_file(path, max_bytes);
+    if (!bytes) return std::unexpected(failure_of(bytes.error()));
+    auto text = decode_text(*bytes, Charset::utf_8);
+    if (!text) return failed(FailureKind::invalid, std::move(text).error().within(path).message);
     std::string password = text->substr(0, text->find_first_of("\r\n"));
     if (password.empty()) return failed(FailureKind::invalid, fmt::format("the first line of {} is empty", path));
     return password;
@@ -150,10 +153,8 @@ Outcome<Bytes> scram_record_of(Environment& environment, std::string_view argume
 }
 
 std::string property_line(std::string_view key, std::string_view value) {
-    auto units = decode_text(value, Charset::utf_8);
-    if (!units) units = decode_text(value, Charset::latin_1);
     std::string line = fmt::format("{}=", key);
-    for (const char16_t unit : units.value_or(std::u16string())) {
+    for (const char16_t unit : to_utf16(is_utf8(value) ? std::string(value) : from_latin_1(value))) {
         if (unit == '\\') line += '\\';
         line += unit >= ' ' && unit <= '~' ? std::string(1, static_cast<char>(unit))
                                            : fmt::format("\\u{:04x}", unsigned{unit});

@@ -20,27 +20,9 @@ namespace {
 
 namespace json = boost::json;
 
-/// Returns the text as Python's json.dumps and others write it, with \u escapes for all but ASCII.
-std::string with_json_escapes(std::string_view text) {
-    if (!is_utf8(text)) return std::string(text);
-    std::string escaped;
-    while (!text.empty()) {
-        const auto first = static_cast<unsigned char>(text.front());
-        const int length = std::max(std::countl_one(first), 1);
-        std::uint32_t code = first & (0x7FU >> (length == 1 ? 0 : length));
-        for (const char next : text.substr(1, length - 1))
-            code = (code << 6) | (static_cast<unsigned char>(next) & 0x3FU);
-        text.remove_prefix(length);
-        if (code >= 0x10000) escaped += fmt::format("\\u{:04x}", 0xD800 + ((code - 0x10000) >> 10));
-        if (code >= 0x10000) code = 0xDC00 + (code & 0x3FF);
-        escaped += length == 1 ? std::string(1, static_cast<char>(code)) : fmt::format("\\u{:04x}", code);
-    }
-    return escaped;
-}
-
 /// Returns a regular expression that finds the text in any case, also in escaped JSON.
 std::string pattern_of_text(const std::string& text) {
-    const std::string escaped = with_json_escapes(text);
+    const std::string escaped = is_utf8(text) ? with_unicode_escapes(text) : text;
     return "(?i)" + RE2::QuoteMeta(text) + (escaped == text ? "" : "|" + RE2::QuoteMeta(escaped));
 }
 

@@ -11,17 +11,7 @@ using parquet::Value;
 
 /// Replaces each byte that belongs to no character by U+FFFD.
 Value text_value(std::string_view text) {
-    if (is_utf8(text)) return {std::string(text)};
-    constexpr std::size_t max_character_bytes = 4;
-    std::string valid;
-    while (!text.empty()) {
-        std::size_t size = 1;
-        while (size <= max_character_bytes && !is_utf8(text.substr(0, size))) ++size;
-        const bool is_character = size <= max_character_bytes;
-        valid += is_character ? text.substr(0, size) : "\xef\xbf\xbd";
-        text.remove_prefix(is_character ? size : 1);
-    }
-    return {std::move(valid)};
+    return {is_utf8(text) ? std::string(text) : to_utf8(to_utf16(text))};
 }
 
 Value binary_value(const std::optional<ByteView>& bytes) {

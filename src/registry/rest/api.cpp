@@ -5,6 +5,7 @@
 #include <moldau/base/json_reader.h>
 #include <moldau/base/log.h>
 #include <moldau/base/percent_encoding.h>
+#include <moldau/base/text_encoding.h>
 #include <moldau/base/utf8.h>
 
 #include "core/settings.h"
@@ -19,10 +20,8 @@ namespace {
 constexpr const char* media_type = "application/vnd.schemaregistry.v1+json";
 
 Outcome<boost::json::object> body_of(const http::Request& request) {
-    constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
     if (request.method != http::Method::post && request.method != http::Method::put) return {};
-    std::string_view text = request.body;
-    if (text.starts_with(byte_order_mark)) text.remove_prefix(byte_order_mark.size());
+    const std::string_view text = without_utf8_mark(request.body);
     if (text.empty()) return {};
     auto json = parse_json(text);
     if (!json) return problem(Code::bad_request, "The body of the request: " + json.error().message);

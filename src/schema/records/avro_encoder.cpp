@@ -1,5 +1,6 @@
 #include <moldau/base/base64.h>
 #include <moldau/base/nearest.h>
+#include <moldau/base/utf8.h>
 
 #include "findings.h"
 #include "records/avro_records.h"
@@ -8,17 +9,6 @@
 
 namespace moldau::schema::avro {
 namespace {
-
-/// A default spells each byte as a character up to U+00FF.
-std::optional<std::string> bytes_of_default(std::string_view text) {
-    std::string bytes;
-    for (std::size_t i = 0; i < text.size(); ++i) {
-        const auto first = static_cast<unsigned char>(text[i]);
-        if (first > 0xC3) return std::nullopt;
-        bytes += static_cast<char>(first < 0x80 ? first : first << 6 | (text[++i] & 0x3F));
-    }
-    return bytes;
-}
 
 std::optional<std::string> bytes_of_uuid(std::string_view text) {
     if (text.size() != 36) return std::nullopt;
@@ -175,7 +165,7 @@ class Encoder {
     std::optional<std::string> bytes_for(const Type& type, const JsonNode& value) const {
         if (type.decimal && (value.is_number() || !is_default_)) return bytes_of_decimal(type, value.text);
         if (!value.is_string()) return std::nullopt;
-        if (is_default_) return bytes_of_default(value.text);
+        if (is_default_) return to_latin_1(value.text);
         return type.is_uuid ? bytes_of_uuid(value.text) : decode_base64(value.text);
     }
 

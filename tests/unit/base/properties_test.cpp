@@ -29,8 +29,6 @@ TEST(Properties, FilesOfWindowsReadAsCleanOnes) {
         "\n\n  node.id\t=\t1\n\f\nlog.dirs : /data",
         "\xFF\xFE" + utf16(clean, true),
         "\xFE\xFF" + utf16(clean, false),
-        utf16(clean, true),
-        utf16(clean, false),
     };
     for (const std::string& each : variants) {
         const auto parsed = parse_properties(each);
@@ -46,6 +44,10 @@ TEST(Properties, BytesBeyondAsciiAreLatin1UnlessTheCallerSaysUtf8) {
     EXPECT_EQ(parse_properties("a=\\u00e9\\uD83D\\uDE00\\uD83D")->at("a"), "é😀?");
 }
 
+TEST(Properties, FilesOfClientsMayBeUtf8OrLatin1) {
+    for (const char* bytes : {"a=é", "a=\xE9", "a=\\u00E9"}) EXPECT_EQ(parse_client_properties(bytes)->at("a"), "é");
+}
+
 TEST(Properties, WhatIsNoTextIsRefusedByName) {
     const auto refusal = [](std::string_view bytes, Charset charset = Charset::latin_1) {
         const auto parsed = parse_properties(bytes, charset);
@@ -55,8 +57,10 @@ TEST(Properties, WhatIsNoTextIsRefusedByName) {
     EXPECT_TRUE(refusal("\xFF\xFE"
                         "a\0="sv)
                     .contains("ends inside a character"));
+    for (const bool is_little : {true, false})
+        EXPECT_TRUE(refusal(utf16("#\na=1\n", is_little)).contains("UTF-16 without a byte order mark"));
     EXPECT_TRUE(refusal("a=1\nb=\0\0"sv).contains("line 2 has a zero byte"));
-    EXPECT_TRUE(refusal("a=\xE9", Charset::utf_8).contains("not UTF-8: byte 0xe9 at position 2"));
+    EXPECT_TRUE(refusal("a=\xE9", Charset::utf_8).contains("line 1: the text is not UTF-8"));
     EXPECT_TRUE(refusal("a=\xC0\x80", Charset::utf_8).contains("not UTF-8"));
 }
 

@@ -47,7 +47,7 @@ TEST_F(ProduceTest, SaysNothingWhereAllWasSent) {
 
 TEST_F(ProduceTest, RefusesWhatIsNoTextOfBytes) {
     const std::string utf16("\xFF\xFEx\0\n\0y\0\n\0", 10);
-    for (const std::string& text : {utf16, utf16.substr(0, 4), utf16.substr(2), std::string("a\rb\rc")}) {
+    for (const std::string& text : {utf16, utf16.substr(0, 4), std::string("a\rb\rc")}) {
         terminal.error.clear();
         terminal.input = {text};
         EXPECT_EQ(execute(asked), ExitCode::failed);
@@ -77,6 +77,12 @@ TEST_F(ProduceTest, TellsOnceOfTextInAnotherEncoding) {
     EXPECT_EQ(execute(asked), ExitCode::ok);
     EXPECT_TRUE(terminal.error.starts_with("moldau: line 2 is not UTF-8, and is sent as it is. ")) << terminal.error;
     EXPECT_EQ(std::ranges::count(terminal.error, '\n'), 1);
+}
+
+TEST_F(ProduceTest, WarnsOfUtf16WithoutAByteOrderMark) {
+    terminal.input = {std::string("x\0\n\0y\0\n\0", 8)};
+    EXPECT_EQ(execute(asked), ExitCode::ok);
+    EXPECT_TRUE(terminal.error.starts_with("moldau: line 1 has a zero byte, and is sent as it is. ")) << terminal.error;
 }
 
 TEST_F(ProduceTest, SaysWhereItStoppedReading) {

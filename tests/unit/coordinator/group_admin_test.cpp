@@ -111,6 +111,7 @@ TEST(PartitionOfGroup, IsAsApacheKafkaComputesIt) {
     EXPECT_EQ(partition_of("hello", 50).value(), 99162322 % 50);
     EXPECT_EQ(partition_of("ä", 50).value(), 228 % 50);
     EXPECT_EQ(partition_of("€", 50).value(), 8364 % 50);
+    EXPECT_EQ(partition_of("caf\xE9", 50).value(), 2) << "stored offsets must stay in their partition";
     EXPECT_EQ(partition_of("😀", 50).value(), 1772899 % 50);
     // Those of the others are negative.
     EXPECT_EQ(partition_of("life-0", 50).value(), 1102912097 % 50);

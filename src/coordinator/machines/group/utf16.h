@@ -6,7 +6,8 @@
 
 namespace moldau::coordinator {
 
-/// Calls `unit` for each UTF-16 unit of a UTF-8 text. A text that is none gives some units.
+/// Calls `unit` for each UTF-16 unit of a UTF-8 text. Unlike to_utf16(), it also takes units from invalid bytes. These
+/// must not change, because the hash of a group's name chooses the partition that stores its offsets.
 template <class Unit>
 void for_each_utf16_unit(std::string_view text, Unit unit) {
     for (std::size_t i = 0; i < text.size();) {
