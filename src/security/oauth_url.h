@@ -1,7 +1,5 @@
 #pragma once
 
-#include <algorithm>
-
 #include <moldau/base/base64.h>
 #include <moldau/base/percent_encoding.h>
 #include <moldau/base/text_encoding.h>
@@ -12,14 +10,6 @@ namespace moldau::security {
 
 inline std::string form_encoded(std::string_view text) {
     return percent_encoded(text, "-._*");
-}
-
-inline std::string url_base64(std::string_view text) {
-    std::string encoded = base64(bytes_of(text));
-    std::erase(encoded, '=');
-    std::ranges::replace(encoded, '+', '-');
-    std::ranges::replace(encoded, '/', '_');
-    return encoded;
 }
 
 inline bool is_file_url(std::string_view url) {
