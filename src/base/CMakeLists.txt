@@ -2,7 +2,7 @@ moldau_module(base
   USES fmt::fmt Boost::headers
   COLD json_reader
   ALL_CHECKS)
-target_link_libraries(moldau_base PRIVATE OpenSSL::Crypto)
+target_link_libraries(moldau_base PRIVATE OpenSSL::Crypto moldau_re2)
 
 # Apart from base, because each commit changes it and relinks its users.
 set(version_source "${CMAKE_CURRENT_BINARY_DIR}/commit.cpp")

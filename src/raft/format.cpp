@@ -1,6 +1,6 @@
-#include <chrono>
+#include <ctime>
 
-#include <fmt/format.h>
+#include <fmt/chrono.h>
 
 #include <moldau/raft/format.h>
 #include <moldau/raft/snapshot.h>
@@ -10,18 +10,7 @@ namespace {
 
 // As Java's Date prints itself; Kafka's writer of properties puts it into the second line.
 std::string java_date(Timestamp at) {
-    using namespace std::chrono;
-    constexpr std::string_view weekdays[] = {"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};
-    constexpr std::string_view months[] = {"Jan", "Feb", "Mar", "Apr", "May", "Jun",
-                                           "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
-    const sys_time<milliseconds> time{milliseconds(at.value())};
-    const auto midnight = floor<days>(time);
-    const year_month_day date(midnight);
-    const hh_mm_ss clock(floor<seconds>(time - midnight));
-    return fmt::format("{} {} {:02} {:02}:{:02}:{:02} UTC {}", weekdays[weekday(midnight).c_encoding()],
-                       months[static_cast<unsigned>(date.month()) - 1], static_cast<unsigned>(date.day()),
-                       clock.hours().count(), clock.minutes().count(), clock.seconds().count(),
-                       static_cast<int>(date.year()));
+    return fmt::format("{:%a %b %d %H:%M:%S UTC %Y}", fmt::gmtime(static_cast<std::time_t>(at.value() / 1000)));
 }
 
 Bytes bootstrap_checkpoint(const FormatOptions& options) {

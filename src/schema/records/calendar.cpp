@@ -1,5 +1,7 @@
 #include "records/calendar.h"
 
+#include <re2/re2.h>
+
 #include <moldau/base/number.h>
 
 namespace moldau::schema {
@@ -11,67 +13,6 @@ std::pair<std::int64_t, std::int64_t> floor_divide(std::int64_t number, std::int
     return remainder < 0 ? std::pair(number / divisor - 1, remainder + divisor)
                          : std::pair(number / divisor, remainder);
 }
-
-/// Reads the parts of a time from left to right. After a mistake it returns zeros.
-class TimeReader {
- public:
-    explicit TimeReader(std::string_view text) : rest_(text) {}
-
-    bool is_complete() const { return is_valid_ && rest_.empty(); }
-    bool skip(std::string_view characters) {
-        if (rest_.empty() || !characters.contains(rest_[0])) return false;
-        rest_.remove_prefix(1);
-        return true;
-    }
-    void expect(std::string_view characters) { is_valid_ &= skip(characters); }
-
-    std::int64_t date_seconds() {
-        const std::chrono::year year(number(4, 9999));
-        expect("-");
-        const std::chrono::month month(number(2, 12));
-        expect("-");
-        const std::chrono::year_month_day date(year, month, std::chrono::day(number(2, 31)));
-        is_valid_ &= date.ok();
-        return date.ok() ? std::chrono::sys_days(date).time_since_epoch().count() * seconds_per_day : 0;
-    }
-
-    Instant time() {
-        Instant instant{hours_and_minutes()};
-        if (skip(":")) instant.seconds += number(2, 59);
-        if (!skip(".")) return instant;
-        const std::size_t digits = std::min({rest_.find_first_not_of("0123456789"), rest_.size(), std::size_t{9}});
-        instant.nanos = number(digits, nanos_per_second);
-        for (std::size_t i = digits; i < 9; ++i) instant.nanos *= 10;
-        return instant;
-    }
-
-    std::int64_t offset_seconds() {
-        if (skip("Zz")) return 0;
-        const bool is_west = skip("-");
-        if (!is_west) expect("+");
-        std::int64_t minutes = std::int64_t{60} * number(2, 23);
-        if (skip(":") || !rest_.empty()) minutes += number(2, 59);
-        return (is_west ? -60 : 60) * minutes;
-    }
-
- private:
-    std::int64_t hours_and_minutes() {
-        const std::int64_t hours = number(2, 23);
-        expect(":");
-        return hours * 3600 + number(2, 59) * 60;
-    }
-
-    int number(std::size_t digits, unsigned maximum) {
-        const auto value = parse_number<unsigned>(rest_.substr(0, digits));
-        is_valid_ &= rest_.size() >= digits && value && *value <= maximum;
-        if (!is_valid_) return 0;
-        rest_.remove_prefix(digits);
-        return static_cast<int>(*value);
-    }
-
-    std::string_view rest_;
-    bool is_valid_ = true;
-};
 
 }  // namespace
 
@@ -116,12 +57,34 @@ std::optional<std::string> time_text(Instant instant, TimeForm form) {
 }
 
 std::optional<Instant> parse_time(std::string_view text, TimeForm form) {
-    TimeReader reader(text);
-    const std::int64_t midnight = form == TimeForm::time ? 0 : reader.date_seconds();
-    if (form == TimeForm::local || form == TimeForm::universal) reader.expect("Tt ");
-    Instant instant = form == TimeForm::date ? Instant() : reader.time();
-    instant.seconds += midnight - (form == TimeForm::universal ? reader.offset_seconds() : 0);
-    return reader.is_complete() ? std::optional(instant) : std::nullopt;
+    // RE2's fastest engine takes patterns of up to four groups.
+    static const RE2 date_syntax(R"((\d{4})-(\d\d)-(\d\d))");
+    static const RE2 clock_syntax(R"(([01]\d|2[0-3]):([0-5]\d)(?::([0-5]\d))?(?:\.(\d{1,9}))?)");
+    static const RE2 zone_syntax(R"([Zz]|([+-])([01]\d|2[0-3])(?::?([0-5]\d))?)");
+    const auto number = [](std::string_view digits) { return parse_number<int>(digits).value_or(0); };
+    re2::StringPiece rest(text.data(), text.size());
+    std::string year, month, day, hours, minutes, seconds, fraction, sign;
+    Instant instant;
+    if (form != TimeForm::time) {
+        if (!RE2::Consume(&rest, date_syntax, &year, &month, &day)) return std::nullopt;
+        const auto date = std::chrono::year(number(year)) / number(month) / number(day);
+        if (!date.ok()) return std::nullopt;
+        instant.seconds = std::chrono::sys_days(date).time_since_epoch().count() * seconds_per_day;
+    }
+    if (form == TimeForm::local || form == TimeForm::universal) {
+        if (rest.empty() || !std::string_view("Tt ").contains(rest[0])) return std::nullopt;
+        rest.remove_prefix(1);
+    }
+    if (form != TimeForm::date) {
+        if (!RE2::Consume(&rest, clock_syntax, &hours, &minutes, &seconds, &fraction)) return std::nullopt;
+        instant.seconds += number(hours) * 3600 + number(minutes) * 60 + number(seconds);
+        instant.nanos = number(fraction.append(9 - fraction.size(), '0'));
+    }
+    if (form == TimeForm::universal) {
+        if (!RE2::Consume(&rest, zone_syntax, &sign, &hours, &minutes)) return std::nullopt;
+        instant.seconds -= (sign == "-" ? -60 : 60) * (number(hours) * 60 + number(minutes));
+    }
+    return rest.empty() ? std::optional(instant) : std::nullopt;
 }
 
 std::string_view time_example(TimeForm form) {

@@ -1,7 +1,7 @@
 #include <algorithm>
-#include <array>
 #include <utility>
 
+#include <moldau/base/iso_duration.h>
 #include <moldau/base/number.h>
 #include <moldau/config/config_def.h>
 #include <moldau/share/settings.h>
@@ -11,32 +11,6 @@ namespace {
 
 constexpr std::int16_t level_with_dead_letters = 2;
 
-/// Parses "p1dt2h3m4.5s". Each part is optional.
-std::optional<std::int64_t> parse_duration_ms(std::string_view text) {
-    constexpr std::array<std::pair<char, std::int64_t>, 4> units{
-        {{'d', 86'400'000}, {'h', 3'600'000}, {'m', 60'000}, {'s', 1'000}}};
-    if (!text.starts_with('p') || text.ends_with('p') || text.ends_with('t')) return std::nullopt;
-    text.remove_prefix(1);
-    std::int64_t total_ms = 0;
-    for (const auto& [unit, unit_ms] : units) {
-        if (unit == 'h' && !text.empty()) {
-            if (!text.starts_with('t')) return std::nullopt;
-            text.remove_prefix(1);
-        }
-        const std::size_t end = text.find_first_not_of("0123456789.");
-        if (end == std::string_view::npos || text[end] != unit) continue;
-        const std::size_t point = unit == 's' ? std::min(text.find('.'), end) : end;
-        const auto whole = parse_number<std::uint32_t>(text.substr(0, point));
-        const std::string digits(point < end ? text.substr(point + 1, end - point - 1) : std::string_view());
-        const auto fraction_ms = parse_number<std::int64_t>((digits + "000").substr(0, 3));
-        if (!whole || !fraction_ms) return std::nullopt;
-        total_ms += *whole * unit_ms + *fraction_ms;
-        text.remove_prefix(end + 1);
-    }
-    if (!text.empty()) return std::nullopt;
-    return total_ms;
-}
-
 }  // namespace
 
 std::optional<OffsetReset> parse_offset_reset(std::string_view text) {
@@ -45,7 +19,7 @@ std::optional<OffsetReset> parse_offset_reset(std::string_view text) {
     if (lower == "latest") return OffsetReset{};
     if (lower == "earliest") return OffsetReset{.kind = OffsetReset::Kind::earliest};
     if (!lower.starts_with(prefix)) return std::nullopt;
-    const auto age_ms = parse_duration_ms(std::string_view(lower).substr(prefix.size()));
+    const auto age_ms = parse_iso_duration_ms(std::string_view(lower).substr(prefix.size()));
     if (!age_ms) return std::nullopt;
     return OffsetReset{.kind = OffsetReset::Kind::by_duration, .age_ms = *age_ms};
 }

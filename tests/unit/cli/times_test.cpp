@@ -72,9 +72,9 @@ TEST(Times, ThatThereAreNotAreRefused) {
     for (const char* text : {"2023-13-01", "2023-02-29", "2023-02-01T25:00", "31/31/2026"})
         EXPECT_EQ(parse_time_ms(text).error().message,
                   fmt::format("'{}': there is no such day or no such time of day", text));
-    for (const char* text :
-         {"", "-5", "soon", "2023-02-01T10", "2023-02-01Tx", "2023-02-01T", "2023-02-01T10:00:00+",
-          "2023-02-01T10:00Zx", "2023-02-01 10:00 CET", "18-12-26", "2026-12/18", "1.79e12", "99999999999999999999"}) {
+    for (const char* text : {"", "-5", "soon", "2023-02-01T10", "2023-02-01Tx", "2023-02-01T", "2023-02-01T10:00:00+",
+                             "2023-02-01T10:00Zx", "2023-02-01 10:00 CET", "18-12-26", "2026-12-18 10:0100",
+                             "2026-12/18", "1.79e12", "99999999999999999999"}) {
         const auto parsed = parse_time_ms(text);
         ASSERT_FALSE(parsed) << text;
         EXPECT_TRUE(parsed.error().message.contains("is not a time; use a form such as 2026-12-18, "))
