@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <moldau/base/http_url.h>
 #include <moldau/base/nearest.h>
 #include <moldau/http/message.h>
 #include <moldau/objects/settings.h>
@@ -133,14 +134,12 @@ class SettingsReader {
     /// The value is not shown, because it may hold a password.
     Result<std::string> read_endpoint(const std::string& region) const {
         const std::string key = prefix_ + "storage.s3.endpoint.url";
-        std::string url = lower_case(text(key));
-        if (url.empty()) return amazon_endpoint("s3", region);
-        if (url.ends_with('/')) url.pop_back();
-        const std::size_t host_begin = url.starts_with("http://") ? 7 : url.starts_with("https://") ? 8 : url.size();
-        if (host_begin == url.size() || !is_plain_name(url.substr(host_begin), "-_.:[]"))
+        if (text(key).empty()) return amazon_endpoint("s3", region);
+        const std::optional<HttpUrl> url = parse_http_url(text(key));
+        if (!url || !url->path.empty())
             return fail(Errc::invalid,
                         key + " must be http://HOST[:PORT] or https://HOST[:PORT], without a path or a user");
-        return url;
+        return url->origin;
     }
 
     Result<S3Settings> read_s3() const {

@@ -3,6 +3,7 @@
 #include <thread>
 
 #include <moldau/base/base64.h>
+#include <moldau/base/http_url.h>
 #include <moldau/cli/security_host.h>
 #include <moldau/client/schemas_topic.h>
 #include <moldau/config/config_def.h>
@@ -22,21 +23,17 @@ std::string basic_login(std::string_view user_info) {
 }
 
 /// Returns the request for one URL, without its path.
-Outcome<security::HttpRequest> request_for(std::string_view url, const security::ClientSettings& settings) {
-    const std::size_t scheme_end = url.find("://");
-    const std::string_view scheme = scheme_end == std::string_view::npos ? "http" : url.substr(0, scheme_end);
-    if (scheme_end != std::string_view::npos) url.remove_prefix(scheme_end + 3);
-    while (url.ends_with('/')) url.remove_suffix(1);
-    if ((scheme != "http" && scheme != "https") || url.empty() || url.find_first_of("@?# ") != std::string_view::npos)
+Outcome<security::HttpRequest> request_for(std::string_view text, const security::ClientSettings& settings) {
+    const std::optional<HttpUrl> url = parse_http_url(fmt::format("{}{}", text.contains("://") ? "" : "http://", text));
+    if (!url || text.contains('@'))
         return failed(
             FailureKind::invalid,
             fmt::format(
                 "the registry's URL must look like {}, or begin with https; a login belongs in --command-config",
                 default_registry));
-    security::HttpRequest request{.url = fmt::format("{}://{}", scheme, url),
-                                  .max_response_bytes = max_registry_response_bytes};
-    const std::string_view host = url.substr(0, url.starts_with('[') ? url.find(']') + 1 : url.find_first_of(":/"));
-    const bool is_private = scheme == "https" || host == "127.0.0.1" || host == "localhost" || host == "[::1]";
+    security::HttpRequest request{.url = url->origin + url->path, .max_response_bytes = max_registry_response_bytes};
+    const bool is_private = url->origin.starts_with("https:") || url->host == "127.0.0.1" || url->host == "localhost" ||
+                            url->host == "[::1]";
     if (!settings.registry.user_info.empty()) {
         request.authorization = basic_login(settings.registry.user_info);
     } else if (!settings.registry.bearer_token.empty()) {

@@ -7,18 +7,6 @@
 
 namespace moldau::lake {
 
-std::optional<HttpUrl> parse_http_url(std::string_view text) {
-    const std::string lower = lower_case(text);
-    const std::size_t host_begin = lower.starts_with("http://") ? 7 : lower.starts_with("https://") ? 8 : text.size();
-    const std::size_t host_end = std::min(text.find('/', host_begin), text.size());
-    std::string_view path = text.substr(host_end);
-    if (host_begin == host_end || !is_plain_name(text.substr(host_begin, host_end - host_begin), "-_.:[]") ||
-        safe_path(path) != path)
-        return std::nullopt;
-    while (path.ends_with('/')) path.remove_suffix(1);
-    return HttpUrl{lower.substr(0, host_end), std::string(path)};
-}
-
 std::string safe_path(std::string_view path) {
     std::string encoded;
     for (const char c : path) {

@@ -5,19 +5,10 @@
 #include <string>
 #include <string_view>
 
+#include <moldau/base/http_url.h>
 #include <moldau/base/text.h>
 
 namespace moldau::lake {
-
-struct HttpUrl {
-    std::string origin;  ///< scheme, host and port, in lower case
-    std::string path;    ///< encoded, without a trailing slash
-
-    std::string host() const { return origin.substr(origin.find("://") + 3); }
-};
-
-/// Returns `nullopt` unless the text is http[s]://HOST[:PORT][/PATH], without a user or a query.
-std::optional<HttpUrl> parse_http_url(std::string_view text);
 
 /// Encodes the characters that a path cannot hold. Keeps slashes, and those that are encoded already.
 std::string safe_path(std::string_view path);

@@ -72,7 +72,7 @@ Result<RestReply> RestClient::send_signed(RestCall call) {
     MOLDAU_TRY(keys, connections_.own_credentials());
     MOLDAU_TRY(digests, objects::digests_of(objects::Content::of(bytes_of(call.body))));
     const std::string path = objects::encoded_key(call.url.path);
-    call.headers["host"] = call.url.host();
+    call.headers["host"] = call.url.authority();
     objects::sign({call.body.empty() ? "GET" : "POST", path, call.query, digests.sha256_hex, settings_.signing_region,
                    connections_.host().wall_time(), settings_.signing_name},
                   keys, call.headers);
