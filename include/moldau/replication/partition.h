@@ -1,7 +1,8 @@
 #pragma once
 // A partition of this node: the driver that joins the pure core (how far is committed) with its log and with those who
 // wait for it. Made and owned by the partition manager; lives on one shard, where all but shard() is called.
-// It has one role at a time (partition_role.h). Its other jobs are the public members at its end.
+// It has one role at a time (partition_role.h). Its other jobs are the public members at its end. They read it as
+// every caller does, and report their changes of the log as PartitionEvents.
 
 #include <atomic>
 #include <chrono>
@@ -23,6 +24,7 @@
 #include <moldau/replication/fetch_waiter.h>
 #include <moldau/replication/partition_copying.h>
 #include <moldau/replication/partition_core.h>
+#include <moldau/replication/partition_events.h>
 #include <moldau/replication/partition_role.h>
 #include <moldau/replication/partition_tiering.h>
 #include <moldau/replication/partition_upkeep.h>
@@ -199,12 +201,12 @@ struct DeletionOutcome {
     Offset log_start = no_offset;  ///< the low watermark in the response
 };
 
-class Partition {
+class Partition final : private PartitionEvents {
  public:
     /// `high_watermark`: that a former process run had noted.
     Partition(PartitionTools& tools, std::unique_ptr<storage::Log> log, const PartitionConfig& config,
               Offset high_watermark = Offset(0));
-    ~Partition();
+    ~Partition() override;
 
     /// Thread-safe: where the partition lives.
     runtime::Shard& shard() const { return tools_.shard; }
@@ -216,7 +218,22 @@ class Partition {
 
     bool syncs_before_commit() const { return config_.flush_before_commit; }
     const storage::FlushScheduler& flusher() const { return tools_.flusher; }
+    const PartitionConfig& config() const { return config_; }
+    /// Returns true for a topic of the broker's own, which may use the last of the disk.
+    bool is_internal() const { return is_internal_; }
+
+    /// Returns null in another role. A waiter's callback or a failed write may end the role, so keep no result over
+    /// them.
+    const role::Follower* as_follower() const { return as<role::Follower>(); }
+    bool is_closed() const { return as<role::Closed>() != nullptr; }
+    bool leads_copy() const { return as<role::CopyLeader>() != nullptr; }
+    bool is_leading() const { return as<role::Leader>() != nullptr || leads_copy(); }
+    /// Returns false once it is closed, or its log or its directory has failed.
     bool is_open() const;
+    /// Returns the error for a request to the leader of `current_leader_epoch`, or of any epoch for no_leader_epoch.
+    protocol::ErrorCode check_leading(LeaderEpoch current_leader_epoch) const;
+    /// As check_leading(), and not_leader_or_follower while this leader is cut off.
+    protocol::ErrorCode check_serving(LeaderEpoch current_leader_epoch) const;
     /// Returns `nullopt` unless it leads.
     std::optional<LeaderEpoch> led_epoch() const;
     /// Returns whether a restore gives the topic its remote segments.
@@ -224,6 +241,8 @@ class Partition {
 
     // As a leader.
 
+    /// Requires: is_leading().
+    const Followers& follower_states() const { return followers(); }
     void on_follower_synced(const SyncReport& report);
     void on_isr_answer(const IsrAnswer& answer);
     /// Looks for followers that lag. To be called every half of replica.lag.time.max.ms.
@@ -292,7 +311,9 @@ class Partition {
     /// offset_not_available where the answer may come back to less than clients have seen (KIP-207).
     /// `for_follower`: the latest offset is the log's end.
     OffsetOutcome find_offset(Timestamp timestamp, LeaderEpoch current_leader_epoch, Isolation isolation,
-                              bool for_follower = false);
+                              bool for_follower = false) const;
+    /// Searches the local records below `end` for a time or for the largest timestamp.
+    OffsetOutcome find_local_offset(Timestamp timestamp, Offset end) const;
 
     /// OffsetForLeaderEpoch (KIP-320).
     EpochEndOutcome epoch_end(LeaderEpoch current_leader_epoch, LeaderEpoch requested) const;
@@ -305,8 +326,7 @@ class Partition {
     /// partition that is opened from that metadata would not wait for all of them. close() must follow a `true`.
     bool stop_for_reopening(std::int32_t partition_epoch);
 
-    /// Its log became durable further, or failed.
-    void on_durable();
+    void on_durable() override;
 
     /// From any shard, as is recompresses().
     protocol::ValidatorConfig validator_config() const;
@@ -317,18 +337,24 @@ class Partition {
     }
 
     const storage::Log& log() const { return *log_; }
+    const PartitionCore& core() const { return core_; }
     Offset high_watermark() const { return core_.high_watermark(); }
+    /// No record from there on is shown.
+    Offset readable_end(Isolation isolation) const;
 
     /// Asserts that role, high watermark and waiting requests agree with the log, and checks the log. For tests.
     void check_invariants() const;
 
  private:
-    friend class PartitionCopying;
-    friend class PartitionTiering;
-    friend class PartitionUpkeep;
+    void on_log_start() override;
+    void on_truncation() override;
+    void on_restart() override;
+    void on_remote_change() override;
+    void on_fetched(const LeaderState& leader) override;
+    void before_foreign_append() override;
+    void on_foreign_append(Offset first, std::uint64_t size_bytes) override;
 
-    /// Returns null in another role. A waiter's callback or a failed write may end the role, so keep no result over
-    /// them.
+    /// As as_follower(), for any role.
     template <class State>
     State* as() {
         return std::get_if<State>(&role_);
@@ -337,9 +363,6 @@ class Partition {
     const State* as() const {
         return std::get_if<State>(&role_);
     }
-    bool is_closed() const { return as<role::Closed>() != nullptr; }
-    bool leads_copy() const { return as<role::CopyLeader>() != nullptr; }
-    bool is_leading() const { return as<role::Leader>() != nullptr || leads_copy(); }
     Followers& followers() { return role::followers_of(role_); }
     const Followers& followers() const { return role::followers_of(role_); }
 
@@ -357,22 +380,15 @@ class Partition {
     /// Aborts the transactions whose coordinator is in another cluster. Returns false while some are open.
     bool abort_foreign_transactions();
     AppendOutcome write_marker(const TransactionEnd& end, bool acks_all = false);
-    protocol::ErrorCode check_leading(LeaderEpoch current_leader_epoch) const;
-    /// As check_leading(), and not_leader_or_follower while this leader is cut off.
-    protocol::ErrorCode check_serving(LeaderEpoch current_leader_epoch) const;
     /// Completes with true once the followers have confirmed, with false at `deadline` or the end of the leadership.
     runtime::Task<bool> wait_for_followers(runtime::TimePoint since, runtime::TimePoint deadline);
     /// As check_leading(), but a replica that follows may answer if the request allows it.
     protocol::ErrorCode check_reading(const ReadRequest& request) const;
-    /// No record from there on is shown.
-    Offset readable_end(Isolation isolation) const;
     /// What is sent to this follower counts towards the leader's throttle.
     bool is_throttled(const ReplicaFetch& fetch) const;
     /// Fills in what `wanted`, between log start and readable end, gives.
     Result<> read_records(const storage::ReadRequest& wanted, ReadOutcome& outcome);
     void share_validator_config();
-    /// Searches the local records below `end` for a time or for the largest timestamp.
-    OffsetOutcome find_local_offset(Timestamp timestamp, Offset end);
     /// The log's rules for producers, and those for the first batch of a transaction.
     storage::ProducerCheck check_producer(const protocol::BatchView& batch, const AppendRequest& request) const;
     /// Returns whether the producer is about to send the batches again that are missing before `batch`.
@@ -399,7 +415,7 @@ class Partition {
     Role role_;
     TransactionGuards guards_;
     SequenceGaps gaps_;
-    bool is_internal_;  ///< a topic of the broker's own: the last of the disk is for it
+    bool is_internal_;
     bool detached_ = false;                        ///< closed: its shard knows it no more
     Offset told_committed_{0};  ///< those who wait were told of it
     bool is_telling_ = false;
@@ -416,9 +432,9 @@ class Partition {
 
  public:
     PartitionTraffic traffic;
-    PartitionCopying copying{*this, tools_, *log_};
-    PartitionTiering tiering{*this, tools_, *log_};
-    PartitionUpkeep upkeep{*this, tools_, *log_};
+    PartitionCopying copying{*this, *this, tools_, *log_};
+    PartitionTiering tiering{*this, *this, tools_, *log_};
+    PartitionUpkeep upkeep{*this, *this, tools_, *log_, guards_, gaps_};
 };
 
 }  // namespace moldau::replication

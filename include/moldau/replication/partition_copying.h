@@ -6,6 +6,7 @@
 #include <atomic>
 #include <functional>
 
+#include <moldau/replication/partition_events.h>
 #include <moldau/runtime/time.h>
 #include <moldau/storage/log.h>
 
@@ -31,12 +32,6 @@ struct FollowerPosition {
     Offset durable_end = no_offset;
 };
 
-/// What a leader sends to a follower beside records.
-struct LeaderState {
-    Offset high_watermark;
-    Offset log_start;
-};
-
 /// A leader as the commands for mirrors see it.
 struct MirrorPosition {
     LeaderEpoch leader_epoch;
@@ -52,8 +47,8 @@ struct MirrorPosition {
 
 class PartitionCopying {
  public:
-    PartitionCopying(Partition& partition, PartitionTools& tools, storage::Log& log)
-        : partition_(partition), tools_(tools), log_(log) {}
+    PartitionCopying(const Partition& partition, PartitionEvents& events, PartitionTools& tools, storage::Log& log)
+        : partition_(partition), events_(events), tools_(tools), log_(log) {}
 
     // As a follower.
 
@@ -77,10 +72,12 @@ class PartitionCopying {
     bool has_unsaved_tail() const { return has_unsaved_tail_; }
     /// Returns true if it was not marked yet.
     bool mark_tail_unsaved() { return !has_unsaved_tail_.exchange(true); }
+    void on_role_change() { has_unsaved_tail_ = false; }
     /// How long the follower must not fetch, because it lags and its throttle is used up. Zero if it may.
     runtime::Duration throttle_time() const;
     /// Calls `on_kept` whenever more of the log has become durable, or its start has moved.
     void notify_when_kept(std::function<void()> on_kept) { on_kept_ = std::move(on_kept); }
+    void on_kept() const;
 
     // As the leader of a copy in a mirror. Its log has the leader epochs of the source, all below its own.
 
@@ -98,19 +95,14 @@ class PartitionCopying {
     std::optional<MirrorPosition> mirror_position() const;
 
  private:
-    friend class Partition;
-    friend class PartitionUpkeep;
-
     /// Appends batches of another log, up to the first one with a later epoch than allowed.
     Result<> append_copies(ByteView records, LeaderEpoch last_allowed_epoch);
     /// Appends batches of another cluster as their leader, and follows that cluster's log start.
     Result<> append_foreign(ByteView records, Offset source_start);
-    /// As a follower: how far is committed, and where the log starts.
-    void take_over(const LeaderState& leader);
     bool is_throttled() const;
-    void on_kept() const;
 
-    Partition& partition_;
+    const Partition& partition_;
+    PartitionEvents& events_;
     PartitionTools& tools_;
     storage::Log& log_;
     std::atomic<bool> has_unsaved_tail_ = false;

@@ -2,6 +2,7 @@
 // The job of a tiered replica (ADR 0020): it reads and searches both tiers, and releases local segments. One release
 // runs at a time, and ends if the log is truncated while it waits for the disk.
 
+#include <moldau/replication/partition_events.h>
 #include <moldau/replication/remote_log.h>
 #include <moldau/storage/log.h>
 
@@ -21,13 +22,13 @@ enum class Isolation : std::int8_t {
 
 class PartitionTiering {
  public:
-    PartitionTiering(Partition& partition, PartitionTools& tools, storage::Log& log)
-        : partition_(partition), tools_(tools), log_(log) {}
+    PartitionTiering(const Partition& partition, PartitionEvents& events, PartitionTools& tools, storage::Log& log)
+        : partition_(partition), events_(events), tools_(tools), log_(log) {}
 
     void set_remote(std::weak_ptr<RemoteLog> remote);
     std::shared_ptr<RemoteLog> remote() const { return remote_.lock(); }
     /// Lets pending reads try again.
-    void on_remote_change();
+    void on_remote_change() { events_.on_remote_change(); }
     /// For remote retention. Requires: it leads.
     void raise_log_start(Offset start);
     Result<> roll();
@@ -45,17 +46,17 @@ class PartitionTiering {
                                                Isolation isolation);
     /// Returns true if only search_offset() can answer.
     bool searches_remote_records(Timestamp timestamp) const;
-
- private:
-    friend class Partition;
-
-    Result<> read_remote_records(const storage::ReadRequest& wanted, ReadOutcome& outcome);
+    /// Fills in what `wanted`, before the local start, gives.
+    Result<> read_remote_records(const storage::ReadRequest& wanted, ReadOutcome& outcome) const;
     /// Returns the last offset that is copied, or the one after it.
     OffsetOutcome find_tiered_offset(bool is_last_copied) const;
+
+ private:
     /// Returns whether another one may follow.
     runtime::Task<Result<bool>> release_one_segment(Offset end, std::uint64_t truncations);
 
-    Partition& partition_;
+    const Partition& partition_;
+    PartitionEvents& events_;
     PartitionTools& tools_;
     storage::Log& log_;
     std::weak_ptr<RemoteLog> remote_;

@@ -2,6 +2,9 @@
 // The job that the partition manager does for a replica in any role: retention, compaction and checkpoints. It stays
 // below the high watermark, and a checkpoint never names more than is on disk.
 
+#include <moldau/replication/partition_events.h>
+#include <moldau/replication/sequence_gaps.h>
+#include <moldau/replication/transaction_guards.h>
 #include <moldau/storage/log.h>
 
 namespace moldau::replication {
@@ -20,8 +23,9 @@ struct NotedOffsets {
 
 class PartitionUpkeep {
  public:
-    PartitionUpkeep(Partition& partition, PartitionTools& tools, storage::Log& log)
-        : partition_(partition), tools_(tools), log_(log) {}
+    PartitionUpkeep(const Partition& partition, PartitionEvents& events, PartitionTools& tools, storage::Log& log,
+                    TransactionGuards& guards, SequenceGaps& gaps)
+        : partition_(partition), events_(events), tools_(tools), log_(log), guards_(guards), gaps_(gaps) {}
 
     /// Retention by time and size (LogRetention::find_expired): nothing when nothing is due.
     Result<std::optional<storage::Expiry>> find_expired();
@@ -31,6 +35,8 @@ class PartitionUpkeep {
     std::vector<std::string> delete_expired();
 
     Result<std::optional<storage::Cleanable>> find_cleanable();
+    /// For the cleaner, which cannot move the log's start or end with it.
+    storage::LogCompaction& compaction() { return log_.compaction; }
 
     /// Returns what the checkpoints are to say from now on; nullopt if they say so since the last call. `again`: the
     /// last one may not have been written.
@@ -40,13 +46,16 @@ class PartitionUpkeep {
     bool flush_up_to(Offset end);
     /// Lets retention and compaction reach the records before `end`, which the topic's table has.
     void hold_for_table(Offset end);
-    /// For the cleaner, and for closing. Features get only Partition::log().
-    storage::Log& log() { return log_; }
+    /// As Log::close(), on the I/O pool. Requires: Partition::close() has completed.
+    Result<> close_log() { return log_.close(); }
 
  private:
-    Partition& partition_;
+    const Partition& partition_;
+    PartitionEvents& events_;
     PartitionTools& tools_;
     storage::Log& log_;
+    TransactionGuards& guards_;
+    SequenceGaps& gaps_;
     NotedOffsets noted_;  ///< by the last take_noted_offsets()
 };
 

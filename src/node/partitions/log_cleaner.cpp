@@ -175,7 +175,7 @@ Task<bool> LogCleaner::clean(Candidate candidate, CleanerSettings settings, Clea
     work.job = co_await on_shard(work.partition(), [options](Partition& partition) {
         const auto what = partition.upkeep.find_cleanable();  // it may have changed since it was looked at
         return what && *what
-                   ? std::shared_ptr<CleaningJob>(partition.upkeep.log().compaction.begin_cleaning(**what, options))
+                   ? std::shared_ptr<CleaningJob>(partition.upkeep.compaction().begin_cleaning(**what, options))
                    : nullptr;
     });
     if (!work.job) co_return false;
@@ -224,7 +224,7 @@ Task<Result<bool>> LogCleaner::rewrite(Work& work) {
         co_await pause(work, job->bytes_read() - read_before);
     }
     co_await on_shard(work.partition(),
-                      [job](Partition& partition) { partition.upkeep.log().compaction.finish_cleaning(*job); });
+                      [job](Partition& partition) { partition.upkeep.compaction().finish_cleaning(*job); });
     log::info("{}-{} is compacted up to offset {}: {} bytes have become {}", work.name().topic, work.name().partition,
               job->cleaned_end(), job->bytes_replaced(), job->bytes_written());
     co_return true;
@@ -235,18 +235,18 @@ Task<Result<bool>> LogCleaner::put_in_place(Work& work) {
     const auto job = work.job;
     Partition& partition = work.partition();
     if (!co_await on_shard(partition,
-                           [job](Partition& there) { return there.upkeep.log().compaction.begin_replacement(*job); })) {
+                           [job](Partition& there) { return there.upkeep.compaction().begin_replacement(*job); })) {
         if (auto gone = co_await on_disk([job] { return job->discard(); }); !gone)
             co_return std::unexpected(gone.error());
         co_return false;
     }
     const auto staged = co_await on_disk([job] { return job->stage(); });
     if (!staged) co_return std::unexpected(staged.error());
-    co_await on_shard(partition, [job](Partition& there) { there.upkeep.log().compaction.adopt_replacement(*job); });
+    co_await on_shard(partition, [job](Partition& there) { there.upkeep.compaction().adopt_replacement(*job); });
     for (bool told = false;;) {
         const auto retired = co_await on_disk([job] { return job->retire(); });
         const auto finished = co_await on_shard(partition, [job, retired](Partition& there) {
-            return there.upkeep.log().compaction.finish_replacement(*job, retired);
+            return there.upkeep.compaction().finish_replacement(*job, retired);
         });
         if (finished) break;
         if (!is_shortage(finished.error())) co_return fail(Errc::io, finished.error().message);
@@ -254,7 +254,7 @@ Task<Result<bool>> LogCleaner::put_in_place(Work& work) {
         co_await remove_retired(work);  // a start needs them no more, and they may be the room
         if (co_await may_wait(work, runtime::after(shard_.now(), shortage_interval))) continue;
         co_await on_shard(partition,
-                          [job](Partition& there) { there.upkeep.log().compaction.leave_replacement(*job); });
+                          [job](Partition& there) { there.upkeep.compaction().leave_replacement(*job); });
         co_return false;
     }
     const auto settled = co_await on_disk([job] { return job->settle(); });
@@ -301,8 +301,8 @@ Task<bool> LogCleaner::give_up(Work& work, Error error) {
     if (!discarded && discarded.error().code == Errc::io) directory_.set_offline(discarded.error());
     const bool is_current = co_await on_shard(work.partition(), [job, whole = discarded.has_value()](Partition& there) {
         // What could not be discarded would be completed by a start: nothing may change beneath it.
-        if (whole) there.upkeep.log().compaction.abandon_replacement();
-        return there.upkeep.log().compaction.is_current(*job);
+        if (whole) there.upkeep.compaction().abandon_replacement();
+        return there.upkeep.compaction().is_current(*job);
     });
     if (is_shortage(error)) co_return false;
     if (is_current) set_aside(work.candidate, error.message);

@@ -257,7 +257,7 @@ Task<void> PartitionManager::close_for_good(std::vector<std::shared_ptr<Partitio
     const bool closed = co_await runtime::run_blocking(world_.disk, shard_, [partitions] {
         bool all_closed = true;
         for (const auto& partition : partitions) {
-            const Result<> outcome = partition->upkeep.log().close();
+            const Result<> outcome = partition->upkeep.close_log();
             if (outcome) continue;
             all_closed = false;
             const storage::TopicPartition& name = partition->log().name();

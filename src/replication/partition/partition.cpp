@@ -133,7 +133,7 @@ void Partition::lead(const Assignment& assignment) {
     if (!followers().is_alone() || tools_.brokers->size() > 1) gaps_.on_election(log_->log_end(), tools_.shard.now());
     timed_end_ = no_offset;
     is_cut_off_ = false;
-    copying.has_unsaved_tail_ = false;
+    copying.on_role_change();
     if (core_.wants_flush()) tools_.flusher.flush_now(*log_);
     fetch_waiters_.fire(tools_.shard);  // consumers that wait with the old epoch are fenced
     on_progress();
@@ -145,7 +145,7 @@ void Partition::follow(LeaderEpoch epoch) {
     if (is_leading()) core_.follow(core_.high_watermark());
     role_ = role::Follower{.epoch = epoch, .lags = true};
     is_cut_off_ = false;
-    copying.has_unsaved_tail_ = false;
+    copying.on_role_change();
     if (config_.access.is_foreign()) log_->drop_empty_epoch();
     guards_.clear();  // markers of the next leader end them, too
     answer_waiters(ErrorCode::not_leader_or_follower);
@@ -255,10 +255,7 @@ DeletionOutcome Partition::delete_records(Offset before) {
     if (core_.is_catching_up()) return {.error = ErrorCode::not_leader_or_follower};
     const Offset start = before == no_offset ? core_.high_watermark() : before;
     if (start < Offset(0) || start > core_.high_watermark()) return {.error = ErrorCode::offset_out_of_range};
-    if (log_->advance_log_start(start)) {
-        fetch_waiters_.fire(tools_.shard);
-        follower_waiters_.fire(tools_.shard);
-    }
+    if (log_->advance_log_start(start)) on_log_start();
     // A log start behind the durable end would not be believed after a crash.
     if (core_.acknowledged_end() < log_->log_start()) tools_.flusher.flush_now(*log_);
     return {.log_start = log_->log_start()};
@@ -360,7 +357,7 @@ Result<> Partition::read_records(const storage::ReadRequest& wanted, ReadOutcome
 }
 
 OffsetOutcome Partition::find_offset(Timestamp timestamp, LeaderEpoch current_leader_epoch, Isolation isolation,
-                                     bool for_follower) {
+                                     bool for_follower) const {
     const ErrorCode error = for_follower ? check_leading(current_leader_epoch) : check_serving(current_leader_epoch);
     if (error != ErrorCode::none) return {.error = error};
     const Offset end = for_follower ? log_->log_end() : readable_end(isolation);
@@ -385,7 +382,7 @@ OffsetOutcome Partition::find_offset(Timestamp timestamp, LeaderEpoch current_le
     }
 }
 
-OffsetOutcome Partition::find_local_offset(Timestamp timestamp, Offset end) {
+OffsetOutcome Partition::find_local_offset(Timestamp timestamp, Offset end) const {
     auto found = timestamp == max_timestamp_query ? log_->find_max_timestamp(tools_.decompressor)
                                                   : log_->find_by_timestamp(timestamp, tools_.decompressor);
     if (!found) {
@@ -447,6 +444,52 @@ void Partition::on_durable() {
     if (!log_->failure()) return;
     tools_.directory->set_offline(*log_->failure());
     refuse_all(ErrorCode::kafka_storage_error);
+}
+
+void Partition::on_log_start() {
+    follower_waiters_.fire(tools_.shard);
+    fetch_waiters_.fire(tools_.shard);  // sessions are told where it starts now
+    copying.on_kept();                  // and so is the leader
+}
+
+void Partition::on_truncation() {
+    if (is_leading()) return restart_leadership();
+    core_.follow(std::min(core_.high_watermark(), log_->log_end()));
+    told_committed_ = core_.high_watermark();
+    log_->on_high_watermark(told_committed_);  // the log has read its transactions again
+    fetch_waiters_.fire(tools_.shard);
+    if (!copying.position().is_kept) tools_.flusher.flush_now(*log_);
+}
+
+void Partition::on_restart() {
+    is_leading() ? restart_leadership() : core_.follow(log_->log_end());
+    follower_waiters_.fire(tools_.shard);
+    on_progress();
+}
+
+void Partition::on_remote_change() {
+    fetch_waiters_.fire(tools_.shard);
+}
+
+void Partition::on_fetched(const LeaderState& leader) {
+    const Offset end = log_->log_end();
+    if (auto* follower = as<role::Follower>()) follower->lags = leader.high_watermark > end;
+    core_.follow(std::clamp(leader.high_watermark, core_.high_watermark(), std::max(core_.high_watermark(), end)));
+    if (log_->advance_log_start(std::min(leader.log_start, end))) fetch_waiters_.fire(tools_.shard);
+    on_progress();  // consumers may wait here, too
+}
+
+void Partition::before_foreign_append() {
+    followers().on_append(log_->log_end());
+}
+
+void Partition::on_foreign_append(Offset first, std::uint64_t size_bytes) {
+    if (log_->log_end() > first) {
+        core_.on_append(first, log_->log_end(), true);
+        follower_waiters_.fire(tools_.shard);
+    }
+    traffic.received_bytes += size_bytes;
+    on_progress();
 }
 
 void Partition::on_progress() {

@@ -36,14 +36,14 @@ Bytes rest_of_placeholder(const storage::StoredBatch& stored, Offset next) {
 }  // namespace
 
 FollowerPosition PartitionCopying::position() const {
-    const bool is_synced = !partition_.config_.flush_before_commit || log_.durable_end() == log_.log_end();
+    const bool is_synced = !partition_.syncs_before_commit() || log_.durable_end() == log_.log_end();
     const bool may_fetch_ahead = !is_synced && !log_.failure() && !log_.has_unsynced_truncation() &&
                                  log_.durable_end() >= log_.files().active_segment_base() &&
                                  log_.files().unflushed_bytes() <= max_bytes_ahead_of_disk;
     return {.next = log_.log_end(),
             .last_epoch = log_.epochs().latest_epoch().value_or(no_leader_epoch),
             .log_start = log_.log_start(),
-            .high_watermark = partition_.core_.high_watermark(),
+            .high_watermark = partition_.high_watermark(),
             .is_kept = is_synced && !log_.has_unsynced_truncation(),
             .durable_end = may_fetch_ahead ? log_.durable_end() : no_offset};
 }
@@ -53,13 +53,13 @@ runtime::Duration PartitionCopying::throttle_time() const {
 }
 
 bool PartitionCopying::is_throttled() const {
-    const auto* follower = partition_.as<role::Follower>();
+    const auto* follower = partition_.as_follower();
     return follower != nullptr && follower->lags &&
-           partition_.config_.throttled_as_follower.contains(log_.name().partition);
+           partition_.config().throttled_as_follower.contains(log_.name().partition);
 }
 
 bool PartitionCopying::follows_in(LeaderEpoch epoch) const {
-    const auto* follower = partition_.as<role::Follower>();
+    const auto* follower = partition_.as_follower();
     return follower != nullptr && follower->epoch == epoch;
 }
 
@@ -70,7 +70,7 @@ void PartitionCopying::on_kept() const {
 Result<> PartitionCopying::append_fetched(ByteView records, LeaderEpoch epoch, const LeaderState& leader) {
     const Result<> appended = append_copies(records, epoch);
     // On a full disk the leader may say that records are deleted.
-    if (appended || appended.error().code == Errc::no_space) take_over(leader);
+    if (appended || appended.error().code == Errc::no_space) events_.on_fetched(leader);
     return appended;
 }
 
@@ -85,16 +85,16 @@ Result<> PartitionCopying::append_copies(ByteView records, LeaderEpoch last_allo
         const std::vector<ByteView> taken = std::exchange(batches, {});
         auto appended = log_.append(taken, now);
         if (log_.failure()) {
-            partition_.on_durable();
+            events_.on_durable();
         } else {
             // Also where it or what follows fails: nothing is fetched again before what was appended is kept.
             const auto at_hand = appended ? std::span(taken) : std::span<const ByteView>();
-            partition_.config_.flush_before_commit ? tools_.flusher.flush_now(log_, at_hand)
-                                                   : tools_.flusher.flush_later(log_);
+            partition_.syncs_before_commit() ? tools_.flusher.flush_now(log_, at_hand)
+                                             : tools_.flusher.flush_later(log_);
         }
         return appended;
     };
-    if (!tools_.directory->has_room(partition_.is_internal_, records.size()))
+    if (!tools_.directory->has_room(partition_.is_internal(), records.size()))
         return fail(Errc::no_space, "the disk is full; free space, and the replica resumes automatically");
     Bytes shortened;
     while (auto stored = take_stored_batch(records)) {
@@ -135,15 +135,6 @@ Result<> PartitionCopying::append_copies(ByteView records, LeaderEpoch last_allo
     return {};
 }
 
-void PartitionCopying::take_over(const LeaderState& leader) {
-    const Offset end = log_.log_end();
-    if (auto* follower = partition_.as<role::Follower>()) follower->lags = leader.high_watermark > end;
-    partition_.core_.follow(std::clamp(leader.high_watermark, partition_.core_.high_watermark(),
-                                       std::max(partition_.core_.high_watermark(), end)));
-    if (log_.advance_log_start(std::min(leader.log_start, end))) partition_.fetch_waiters_.fire(tools_.shard);
-    partition_.on_progress();  // consumers may wait here, too
-}
-
 // As Apache Kafka's followers: several rounds may be needed, each of which ends at an older epoch.
 Offset PartitionCopying::divergence(const DivergingEpoch& leaders) const {
     const storage::EpochEnd own = log_.end_offset_for_epoch(leaders.epoch);
@@ -164,19 +155,11 @@ std::optional<Offset> PartitionCopying::hidden_divergence(ByteView records, Offs
 Result<> PartitionCopying::truncate(Offset end, LeaderEpoch epoch) {
     if (!may_truncate_in(epoch)) return {};
     if (auto truncated = log_.begin_truncation(end, tools_.shard.clock().wall_time()); !truncated) {
-        if (log_.failure()) partition_.on_durable();
+        if (log_.failure()) events_.on_durable();
         return truncated;
     }
     has_unsaved_tail_ = false;
-    if (partition_.is_leading()) {
-        partition_.restart_leadership();
-        return {};
-    }
-    partition_.core_.follow(std::min(partition_.core_.high_watermark(), log_.log_end()));
-    partition_.told_committed_ = partition_.core_.high_watermark();
-    log_.on_high_watermark(partition_.told_committed_);  // the log has read its transactions again
-    partition_.fetch_waiters_.fire(tools_.shard);
-    if (!position().is_kept) tools_.flusher.flush_now(log_);
+    events_.on_truncation();
     return {};
 }
 

@@ -12,12 +12,12 @@ namespace moldau::replication {
 using protocol::ErrorCode;
 
 bool PartitionCopying::copies_in(LeaderEpoch epoch) const {
-    return partition_.config_.access.fetches && partition_.leads_copy() &&
+    return partition_.config().access.fetches && partition_.leads_copy() &&
            partition_.check_leading(epoch) == ErrorCode::none;
 }
 
 Result<> PartitionCopying::append_mirrored(ByteView records, Offset source_start) {
-    MOLDAU_ASSERT(copies_in(partition_.core_.leader_epoch()));
+    MOLDAU_ASSERT(copies_in(partition_.core().leader_epoch()));
     return append_foreign(records, source_start);
 }
 
@@ -27,9 +27,9 @@ Result<> PartitionCopying::append_restored(ByteView records, Offset from, Offset
         return fail(Errc::invalid, "the topic is not being restored");
     if (start > log_.log_end() && log_.size_bytes() == 0) {
         const Result<> moved = log_.begin_truncation(start, tools_.shard.clock().wall_time());
-        if (log_.failure()) partition_.on_durable();
+        if (log_.failure()) events_.on_durable();
         MOLDAU_CHECK(moved);
-        partition_.restart_leadership();
+        events_.on_truncation();
     }
     if (log_.has_unsynced_truncation()) return fail(Errc::would_block, "the start of the log is not on disk yet");
     if (std::max(from, start) > log_.log_end())
@@ -39,28 +39,22 @@ Result<> PartitionCopying::append_restored(ByteView records, Offset from, Offset
 }
 
 Result<> PartitionCopying::append_foreign(ByteView records, Offset source_start) {
-    const Offset first = log_.log_end();
+    Offset first = log_.log_end();
     const Offset start = log_.log_start();
     const std::uint64_t truncations = log_.truncations();
     const std::uint64_t bytes_before = log_.size_bytes();
-    partition_.followers().on_append(first);
+    events_.before_foreign_append();
     const Result<> appended =
-        records.empty() ? Result<>() : append_copies(records, partition_.core_.leader_epoch() - 1);
+        records.empty() ? Result<>() : append_copies(records, partition_.core().leader_epoch() - 1);
     if (!partition_.is_leading()) return appended;  // the device has failed
     if (log_.truncations() != truncations) {
         // The log was empty, and began in the middle of the first batch.
         static_cast<void>(log_.advance_log_start(std::min(start, log_.log_end())));
-        partition_.restart_leadership();
-    } else if (log_.log_end() > first) {
-        partition_.core_.on_append(first, log_.log_end(), true);
-        partition_.follower_waiters_.fire(tools_.shard);
+        events_.on_truncation();
+        first = log_.log_end();  // the leadership has begun again, with these batches
     }
-    partition_.traffic.received_bytes += log_.size_bytes() - std::min(bytes_before, log_.size_bytes());
-    partition_.on_progress();
-    if (log_.advance_log_start(std::min(source_start, partition_.core_.acknowledged_end()))) {
-        partition_.fetch_waiters_.fire(tools_.shard);
-        partition_.follower_waiters_.fire(tools_.shard);
-    }
+    events_.on_foreign_append(first, log_.size_bytes() - std::min(bytes_before, log_.size_bytes()));
+    if (log_.advance_log_start(std::min(source_start, partition_.core().acknowledged_end()))) events_.on_log_start();
     return appended;
 }
 
@@ -68,16 +62,16 @@ std::optional<MirrorPosition> PartitionCopying::mirror_position() const {
     if (partition_.check_leading(no_leader_epoch) != ErrorCode::none) return std::nullopt;
     const Offset end = log_.log_end();
     MirrorPosition position{
-        .leader_epoch = partition_.core_.leader_epoch(),
+        .leader_epoch = partition_.core().leader_epoch(),
         .log_start = log_.log_start(),
         .log_end = end,
-        .high_watermark = partition_.core_.high_watermark(),
+        .high_watermark = partition_.high_watermark(),
         .open_transactions = static_cast<std::int32_t>(log_.producers().producers_in_transaction().size())};
-    if (partition_.followers().highest_log_start() > position.log_start)
-        position.follower_start = partition_.followers().highest_log_start();
+    const Followers& followers = partition_.follower_states();
+    if (followers.highest_log_start() > position.log_start) position.follower_start = followers.highest_log_start();
     if (!log_.has_unsynced_truncation())
-        position.replicated_end = std::min(end, partition_.followers().replicated_end(
-                                                    *tools_.brokers, end, tools_.shard.now(), tools_.max_replica_lag));
+        position.replicated_end =
+            std::min(end, followers.replicated_end(*tools_.brokers, end, tools_.shard.now(), tools_.max_replica_lag));
     if (const LeaderEpoch first_own = log_.config().foreign_end; !partition_.leads_copy() && first_own > LeaderEpoch(0))
         position.own_start = log_.end_offset_for_epoch(first_own - 1).end_offset;
     return position;

@@ -16,24 +16,18 @@ void PartitionTiering::set_remote(std::weak_ptr<RemoteLog> remote) {
     on_remote_change();
 }
 
-void PartitionTiering::on_remote_change() {
-    partition_.fetch_waiters_.fire(tools_.shard);
-}
-
 void PartitionTiering::raise_log_start(Offset start) {
     MOLDAU_ASSERT(partition_.is_leading());
-    if (!log_.advance_log_start(std::min(start, partition_.core_.acknowledged_end()))) return;
-    partition_.fetch_waiters_.fire(tools_.shard);
-    partition_.follower_waiters_.fire(tools_.shard);
+    if (log_.advance_log_start(std::min(start, partition_.core().acknowledged_end()))) events_.on_log_start();
 }
 
 Result<> PartitionTiering::roll() {
     Result<> rolled = log_.roll(tools_.shard.clock().wall_time());
-    if (log_.failure()) partition_.on_durable();
+    if (log_.failure()) events_.on_durable();
     return rolled;
 }
 
-Result<> PartitionTiering::read_remote_records(const storage::ReadRequest& wanted, ReadOutcome& outcome) {
+Result<> PartitionTiering::read_remote_records(const storage::ReadRequest& wanted, ReadOutcome& outcome) const {
     const std::shared_ptr<RemoteLog> remote = remote_.lock();
     outcome.is_pending = true;
     if (!remote) return {};
@@ -150,12 +144,10 @@ Task<Result<>> PartitionTiering::restart_at(storage::LogState state, LeaderEpoch
     if (Result<> released = co_await release_local(end); !released) co_return released;
     if (!is_current()) co_return obsolete();
     if (Result<> restarted = log_.restart_at(state, tools_.shard.clock().wall_time()); !restarted) {
-        if (log_.failure()) partition_.on_durable();
+        if (log_.failure()) events_.on_durable();
         co_return restarted;
     }
-    partition_.is_leading() ? partition_.restart_leadership() : partition_.core_.follow(state.end);
-    partition_.follower_waiters_.fire(tools_.shard);
-    partition_.on_progress();
+    events_.on_restart();
     co_return Result<>();
 }
 

@@ -15,21 +15,19 @@ Result<std::optional<storage::Expiry>> PartitionUpkeep::find_expired() {
     if (partition_.is_closed() || partition_.is_adopting()) return std::nullopt;
     const Timestamp now = tools_.shard.clock().wall_time();
     log_.retention.remove_expired_producers(now);
-    partition_.guards_.remove_expired(now, log_.config().producer_id_expiration_ms);
-    partition_.gaps_.remove_expired(tools_.shard.now());
-    auto due = log_.retention.find_expired(now, partition_.core_.high_watermark());
+    guards_.remove_expired(now, log_.config().producer_id_expiration_ms);
+    gaps_.remove_expired(tools_.shard.now());
+    auto due = log_.retention.find_expired(now, partition_.high_watermark());
     if (due || is_shortage(due.error())) return due;
     log::error("retention of {}-{}: {}", log_.name().topic, log_.name().partition, due.error().message);
-    if (log_.failure()) partition_.on_durable();
+    if (log_.failure()) events_.on_durable();
     return due;
 }
 
 void PartitionUpkeep::let_go(const storage::Expiry& expiry) {
     if (partition_.is_closed()) return;
     log_.retention.let_go(expiry);
-    partition_.follower_waiters_.fire(tools_.shard);
-    partition_.fetch_waiters_.fire(tools_.shard);  // sessions are told where it starts now
-    partition_.copying.on_kept();                  // and so is the leader
+    events_.on_log_start();
 }
 
 std::vector<std::string> PartitionUpkeep::delete_expired() {
@@ -47,7 +45,7 @@ std::vector<std::string> PartitionUpkeep::delete_expired() {
 
 Result<std::optional<storage::Cleanable>> PartitionUpkeep::find_cleanable() {
     if (partition_.is_closed()) return std::nullopt;
-    return log_.compaction.find_cleanable(tools_.shard.clock().wall_time(), partition_.core_.high_watermark());
+    return log_.compaction.find_cleanable(tools_.shard.clock().wall_time(), partition_.high_watermark());
 }
 
 std::optional<NotedOffsets> PartitionUpkeep::take_noted_offsets(bool again) {
@@ -57,7 +55,7 @@ std::optional<NotedOffsets> PartitionUpkeep::take_noted_offsets(bool again) {
     NotedOffsets now{.recovery_point = log_.recovery_point(),
                      .log_start = log_start,
                      .first_dirty = log_.compaction.first_dirty(),
-                     .high_watermark = std::min(partition_.core_.high_watermark(), log_.durable_end())};
+                     .high_watermark = std::min(partition_.high_watermark(), log_.durable_end())};
     // The only segment may be new, and missing after a power cut.
     if (log_.has_unsynced_truncation() && log_.size_bytes() == 0) now.recovery_point = now.high_watermark = Offset(0);
     if (std::exchange(noted_, now) == now && !again) return std::nullopt;

@@ -71,7 +71,7 @@ TEST_F(LogCleanerTest, OthersAreLeftAlone) {
     EXPECT_EQ(log().compaction.first_dirty(), no_offset);
     cleaner.enabled = true;
     settings.log.cleanup_compact = false;
-    find(old_orders)->upkeep.log().set_config(settings.log);
+    find(old_orders)->set_config(find(old_orders)->config(), settings.log);
     advance(60s);
     EXPECT_EQ(log().compaction.first_dirty(), no_offset);
     EXPECT_FALSE(disk.has("/data/cleaner-offset-checkpoint"));
