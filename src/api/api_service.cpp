@@ -2,7 +2,7 @@
 
 #include <moldau/api/api_service.h>
 #include <moldau/config/config_def.h>
-#include <moldau/metadata/mirrors.h>
+#include <moldau/metadata/node_kind.h>
 #include <moldau/protocol/api_table.h>
 #include <moldau/protocol/messages/add_partitions_to_txn.h>
 #include <moldau/protocol/messages/api_versions.h>
@@ -91,7 +91,7 @@ class ApiService final : public net::Service {
     bool has_kafka_broker() const {
         if (std::exchange(brokers_checked_at_, image().provenance.last_offset) != image().provenance.last_offset)
             has_kafka_broker_ = std::ranges::any_of(image().brokers, [](const auto& each) {
-                return !each.second.fenced && !metadata::announces(each.second.features, metadata::mirror_feature);
+                return !each.second.fenced && metadata::runs_kafka(each.second);
             });
         return has_kafka_broker_;
     }

@@ -73,8 +73,7 @@ Result<std::unique_ptr<TableService>> TableService::open(BrokerOptions& options,
                         marker.error().message));
         return service;
     }
-    node.further_features = {std::string(metadata::tables_feature), std::string(metadata::table_options_feature),
-                             place + "." + settings.name_space};
+    node.further_features = {std::string(metadata::tables_feature), place + "." + settings.name_space};
     options.notes.push_back(fmt::format("tables go to {}", service->catalog_->name()));
     return service;
 }

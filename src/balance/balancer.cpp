@@ -12,7 +12,7 @@
 #include <moldau/client/admin/disk_moves.h>
 #include <moldau/client/admin/move_requests.h>
 #include <moldau/client/admin/throttle.h>
-#include <moldau/metadata/enforced_settings.h>
+#include <moldau/metadata/node_kind.h>
 #include <moldau/metrics/text_format.h>
 #include <moldau/runtime/all.h>
 
@@ -56,7 +56,7 @@ Settings read_settings(const metadata::ConfigView& config) {
 }
 
 bool can_balance(const metadata::BrokerRegistration& broker) {
-    return broker.active() && announces(broker.features, metadata::teams_feature);
+    return broker.active() && !metadata::runs_kafka(broker);
 }
 
 bool is_offline(const metadata::Image& image, const client::TopicPartition& name) {
@@ -143,7 +143,7 @@ class BrokerBalancer final : public background::Service, public api::BalancePort
 
     std::shared_ptr<const metadata::Image> image() const { return node_.view(shard_).image; }
 
-    bool is_in_charge() const { return background::has_duty(*image(), node_.options().id, metadata::teams_feature); }
+    bool is_in_charge() const { return background::has_duty(*image(), node_.options().id, metadata::moldau_feature); }
 
     Task<void> run() {
         for (std::optional<decltype(metadata::Image::configs)> configs; !scheduler_.is_stopped();) {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include <moldau/metadata/mirrors.h>
+#include <moldau/metadata/node_kind.h>
 #include <moldau/metadata/replication_defaults.h>
 
 #include "api_error.h"
@@ -109,9 +109,7 @@ ErrorCode ClusterControl::check_registration(const protocol::BrokerRegistrationR
             if (std::ranges::any_of(broker.log_dirs, taken)) return ErrorCode::invalid_registration;
         }
     }
-    const auto is_mirror_feature = [](const auto& feature) { return feature.name == metadata::mirror_feature; };
-    if (std::ranges::none_of(request.features, is_mirror_feature) && has_read_only_topic(image))
-        return ErrorCode::unsupported_version;
+    if (metadata::runs_kafka(request) && has_read_only_topic(image)) return ErrorCode::unsupported_version;
     return supports_finalized_features(image, request) ? ErrorCode::none : ErrorCode::unsupported_version;
 }
 

@@ -10,6 +10,7 @@
 #include <moldau/metadata/enforced_settings.h>
 #include <moldau/metadata/image_builder.h>
 #include <moldau/metadata/mirrors.h>
+#include <moldau/metadata/node_kind.h>
 #include <moldau/metadata/replication_defaults.h>
 #include <moldau/metadata/tables.h>
 #include <moldau/metadata/tiered_topics.h>
@@ -78,11 +79,10 @@ std::map<std::string, std::string> settings_of(const metadata::Image& image, con
     return {settings.begin(), settings.end()};
 }
 
-/// Brokers of Apache Kafka announce neither feature, and may have a store.
+/// Brokers of Apache Kafka may have a store without announcing it.
 ApiError check_brokers_have_stores(const metadata::Image& image) {
     for (const auto& [id, broker] : image.brokers) {
-        if (announces(broker.features, metadata::mirror_feature) &&
-            !announces(broker.features, metadata::tiering_feature))
+        if (!metadata::runs_kafka(broker) && !announces(broker.features, metadata::tiering_feature))
             return {ErrorCode::invalid_config,
                     fmt::format("remote.storage.enable=true: broker {} has no remote storage; give it {}=true and a "
                                 "valid store, and restart it (docs/operating/tiering.md)",

@@ -6,6 +6,7 @@
 #include <moldau/metadata/enforced_settings.h>
 #include <moldau/metadata/image_writer.h>
 #include <moldau/metadata/mirrors.h>
+#include <moldau/metadata/node_kind.h>
 #include <moldau/metadata/topic_name.h>
 
 #include "assignment.h"
@@ -24,9 +25,9 @@ ApiError broken_mirror_rule(fmt::format_string<Args...> format, Args&&... args) 
 }
 
 ApiError check_nodes_know_mirrors(const metadata::Image& image) {
-    const std::optional<NodeId> node = find_node_without(image, metadata::mirror_feature);
+    const std::optional<NodeId> node = metadata::find_kafka_node(image);
     if (!node) return {};
-    return broken_mirror_rule("Node {} runs Apache Kafka or a Moldau without mirrors. Upgrade it first.", *node);
+    return broken_mirror_rule("Node {} runs Apache Kafka, which has no mirrors. Migrate it first.", *node);
 }
 
 metadata::ConfigMap with_changes(metadata::ConfigMap settings, const std::vector<ConfigChange>& changes) {
@@ -298,9 +299,7 @@ void note_compaction(const metadata::Image& image, const std::string& topic, Rec
     };
     if (std::ranges::none_of(made, turns_it_on)) return;
     const MirrorTopic mirrored = metadata::mirror_topic_of(image, topic);
-    if (mirrored.state != MirrorState::promoted || mirrored.current_at ||
-        find_node_without(image, metadata::mirror_checks_feature))
-        return;
+    if (mirrored.state != MirrorState::promoted || mirrored.current_at) return;
     made.push_back(
         {config_record({metadata::ResourceType::topic, topic}, std::string(mirror_keys::current_at), std::string("0")),
          0});

@@ -19,7 +19,7 @@ using metadata::ConfigView;
 using metadata::Image;
 using metadata::ResourceType;
 
-/// The extremes that the server.properties of a broker of an earlier release may have.
+/// The extremes that the server.properties of a broker of Apache Kafka may have.
 const std::vector<Properties>& extreme_files() {
     const std::string longest = std::to_string(INT64_MAX);
     static const std::vector<Properties> files{{{"log.retention.ms", "-1"},
@@ -75,7 +75,7 @@ class RetentionComparison {
                 metadata::find_loss(topic, views_[i].at(before_).topic(topic), views_[i].at(after_).topic(topic));
             if (loss.empty()) continue;
             if (i >= known_views_)
-                loss = "it may lose records, depending on the server.properties of a broker of an earlier release";
+                loss = "it may lose records, depending on the server.properties of a broker of Apache Kafka";
             return {protocol::ErrorCode::policy_violation,
                     fmt::format("Topic '{}' is protected, and after this change {}. If you want that, first set "
                                 "{}=false, and make the change in a second step.",

@@ -9,16 +9,11 @@
 
 namespace moldau::metadata {
 
-/// A node that knows these settings announces it in its registration. It is never finalised.
-inline constexpr std::string_view teams_feature = "moldau.teams";
-
 inline constexpr std::string_view drained_brokers_key = "moldau.drained.brokers";
 
 std::set<NodeId> drained_brokers(const Image& image);
 
 inline constexpr std::string_view protected_key = "moldau.protected";
-/// As teams_feature, for protected_key.
-inline constexpr std::string_view protection_feature = "moldau.protection";
 
 /// Returns true for the topics that hold the state of the brokers or of the registry.
 bool is_protected_by_default(std::string_view topic);

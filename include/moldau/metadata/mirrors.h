@@ -15,10 +15,6 @@
 
 namespace moldau::metadata {
 
-/// Nodes announce it in their registrations. It is never finalised, because Apache Kafka could not replay that.
-inline constexpr std::string_view mirror_feature = "moldau.mirror";
-/// Announced likewise by nodes that know the keys `current_at`, `resets_groups`, `inherited` and `copy_again`.
-inline constexpr std::string_view mirror_checks_feature = "moldau.mirror.checks";
 inline constexpr std::string_view mirror_client_id = "moldau-mirror";
 
 /// The settings of a topic.
@@ -107,8 +103,6 @@ std::map<std::string, std::string> stored_mirror_settings(const Image& image, st
 bool has_mirrors(const Image& image);
 /// Returns the settings of the topic that only its mirror may change.
 std::set<std::string_view> settings_owned_by_mirror(const Image& image, std::string_view topic);
-/// Returns a node that does not announce `feature`, if there is one.
-std::optional<NodeId> find_node_without(const Image& image, std::string_view feature);
 
 /// Clusters with mirrors take their producer ids from a random range above this, so that they differ from those of the
 /// source.

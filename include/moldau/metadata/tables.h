@@ -29,12 +29,8 @@ inline constexpr std::string_view table_lower_case_key = "moldau.table.lower.cas
 
 // Nodes announce these features in their registrations. They are never finalised.
 
-/// The node's retention waits for tables.
-inline constexpr std::string_view table_hold_feature = "moldau.tables.hold";
 /// The broker has a catalog.
 inline constexpr std::string_view tables_feature = "moldau.tables";
-/// The broker's tables follow TableOptions.
-inline constexpr std::string_view table_options_feature = "moldau.tables.options";
 /// The place of its tables follows this prefix: the marker of its directory, if it has one, and the namespace.
 inline constexpr std::string_view table_place_prefix = "moldau.tables.in.";
 

@@ -6,6 +6,7 @@
 #include <moldau/metadata/configs.h>
 #include <moldau/metadata/enforced_settings.h>
 #include <moldau/metadata/mirrors.h>
+#include <moldau/metadata/node_kind.h>
 #include <moldau/metadata/topic_name.h>
 
 namespace moldau::metadata {
@@ -59,17 +60,11 @@ Result<> check_all_nodes_enforce(const Image& image, std::string_view key, std::
     const bool checks_records = key == "confluent.key.schema.validation" || key == "confluent.value.schema.validation";
     const bool protects = key == protected_key && parse_boolean(value);
     if (!checks_records && !protects && !is_cluster_state(key)) return {};
-    const auto check = [key, feature = protects ? protection_feature : teams_feature](const auto& nodes) -> Result<> {
-        for (const auto& [id, node] : nodes)
-            if (!announces(node.features, feature))
-                return fail(Errc::unsupported,
-                            fmt::format("{}: node {} runs Apache Kafka or an older Moldau, and would ignore it. "
-                                        "Upgrade or unregister that node first",
-                                        key, id));
-        return {};
-    };
-    MOLDAU_CHECK(check(image.brokers));
-    return check(image.controllers);
+    const std::optional<NodeId> node = find_kafka_node(image);
+    if (!node) return {};
+    return fail(Errc::unsupported,
+                fmt::format("{}: node {} runs Apache Kafka, and would ignore it. Migrate or unregister that node first",
+                            key, *node));
 }
 
 }  // namespace moldau::metadata

@@ -197,12 +197,4 @@ std::set<std::string_view> settings_owned_by_mirror(const Image& image, std::str
     return found == mirrors.end() ? std::set<std::string_view>() : found->second.copied_settings();
 }
 
-std::optional<NodeId> find_node_without(const Image& image, std::string_view feature) {
-    for (const auto& [id, broker] : image.brokers)
-        if (!announces(broker.features, feature)) return id;
-    for (const auto& [id, controller] : image.controllers)
-        if (!announces(controller.features, feature)) return id;
-    return std::nullopt;
-}
-
 }  // namespace moldau::metadata

@@ -9,6 +9,7 @@
 #include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 #include <moldau/metadata/mirrors.h>
+#include <moldau/metadata/node_kind.h>
 #include <moldau/metadata/tables.h>
 #include <moldau/metadata/topic_name.h>
 
@@ -43,25 +44,17 @@ std::string_view table_place_of(const std::vector<SupportedFeature>& features) {
     return {};
 }
 
-Result<> check_nodes_hold(const auto& nodes) {
-    for (const auto& [id, node] : nodes)
-        if (!announces(node.features, table_hold_feature))
-            return fail(Errc::unsupported,
-                        fmt::format("node {} runs Apache Kafka or an older Moldau, whose retention would not wait for "
-                                    "the table. Upgrade or unregister that node first",
-                                    id));
-    return {};
-}
-
 Result<> check_new_table(const Image& image, const std::string& topic) {
     if (is_broker_state(topic) || topic == registry_topic)
         return fail(Errc::invalid, "an internal topic cannot have a table");
-    MOLDAU_CHECK(check_nodes_hold(image.brokers));
-    MOLDAU_CHECK(check_nodes_hold(image.controllers));
+    if (const std::optional<NodeId> node = find_kafka_node(image))
+        return fail(Errc::unsupported, fmt::format("node {} runs Apache Kafka, whose retention would not wait for the "
+                                                   "table. Migrate or unregister that node first",
+                                                   *node));
     return check_table_catalogs(image);
 }
 
-Result<> check_options(const Image& image, const Table& table) {
+Result<> check_options(const Table& table) {
     const bool has_record_subjects =
         (table.mode == "schema" && table.strategy != SubjectStrategy::topic) ||
         (table.options.key_mode == "schema" && table.key_strategy != SubjectStrategy::topic);
@@ -69,12 +62,6 @@ Result<> check_options(const Image& image, const Table& table) {
         return fail(Errc::invalid, fmt::format("{} needs the TopicNameStrategy, because a record without a schema id "
                                                "names no subject",
                                                table_latest_schema_key));
-    for (const auto& [id, broker] : image.brokers)
-        if (table.options != TableOptions() && announces(broker.features, tables_feature) &&
-            !announces(broker.features, table_options_feature))
-            return fail(Errc::unsupported, fmt::format("broker {} runs an older Moldau, which would ignore these "
-                                                       "settings of the table. Upgrade or unregister it first",
-                                                       id));
     return {};
 }
 
@@ -134,7 +121,7 @@ std::vector<Table> list_tables(const Image& image) {
 NodeId table_writer_of(const Image& image, const TopicId& topic) {
     std::tuple<bool, std::uint64_t, NodeId> best{false, 0, no_node};
     for (const auto& [id, broker] : image.brokers)
-        if (broker.active() && announces(broker.features, table_hold_feature))
+        if (broker.active() && !runs_kafka(broker))
             best = std::max(best, {announces(broker.features, tables_feature), writer_rank(topic, id), id});
     return std::get<NodeId>(best);
 }
@@ -172,7 +159,7 @@ Result<> check_table_change(const Image& before, const Image& after, const std::
         return fail(Errc::invalid, fmt::format("{}: '{:.300}' must consist of at most {} letters, digits and '_'",
                                                table_name_key, table->name, max_table_name_bytes));
     const std::optional<Table> former = table_of(topic, {}, before.configs_of(resource));
-    if (former != table) MOLDAU_CHECK(check_options(after, *table));
+    if (former != table) MOLDAU_CHECK(check_options(*table));
     if (former) return {};
     Result<> allowed_now = check_new_table(after, topic);
     if (allowed_now) return {};

@@ -101,14 +101,13 @@ class OffsetRound {
     Task<void> end_resets() {
         const bool has_failed =
             std::ranges::count(round_.problems, round_problems::offsets, &client::RoundProblem::kind) > 0;
-        const bool may_store = round_.may_store_checks();
         std::vector<client::MirrorTopicChange> changes;
         for (const std::string& name : attached_) {
             const client::MirroredTopic& topic = round_.overview.topics.at(name);
             const bool is_copying = find_copy(name) != nullptr && topic.lag_records().has_value();
             if (has_failed || !is_copying || unreset_.contains(name) || groups_in_use_.contains(name)) continue;
             changes.push_back({name, topic.state, {}, 0, topic.epoch_sum});
-            if (may_store) changes.back().settings[std::string(metadata::mirror_keys::resets_groups)] = std::nullopt;
+            changes.back().settings[std::string(metadata::mirror_keys::resets_groups)] = std::nullopt;
         }
         const auto failures = co_await client::change_mirror_topics(round_.local, changes);
         for (const client::MirrorTopicChange& change : changes)

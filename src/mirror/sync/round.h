@@ -77,8 +77,6 @@ struct Round {
     bool has_running_topic() const {
         return has_topic_in([](metadata::MirrorState state) { return state != metadata::MirrorState::paused; });
     }
-    /// Returns whether the controller accepts the keys that metadata::mirror_checks_feature announces.
-    bool may_store_checks() const { return !find_node_without(*image, metadata::mirror_checks_feature); }
     Timestamp now() const { return local.shard().clock().wall_time(); }
     void report(std::string_view problem, std::string subject, std::string message) {
         problems.push_back({std::string(problem), std::move(subject), std::move(message)});

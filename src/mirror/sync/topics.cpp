@@ -10,6 +10,7 @@
 #include <moldau/client/admin/topics.h>
 #include <moldau/config/config_def.h>
 #include <moldau/metadata/enforced_settings.h>
+#include <moldau/metadata/node_kind.h>
 #include <moldau/metadata/topic_name.h>
 #include <moldau/protocol/messages/create_topics.h>
 
@@ -144,7 +145,7 @@ class TopicRound {
         changes[std::string(mirror_keys::state)] = name_of(MirrorState::mirroring);
         changes[std::string(mirror_keys::source_id)] = pair.source.id.to_string();
         changes[std::string(mirror_keys::source_epoch)] = fmt::to_string(last_epoch_of(pair.source));
-        if (may_store_checks_ && retention_in(settings).compacts)
+        if (retention_in(settings).compacts)
             changes[std::string(mirror_keys::current_at)] = fmt::to_string(round_.now());
         if (creations_.empty() || new_partitions_ + pair.source.partitions.size() > partitions_per_creation) {
             creations_.emplace_back().timeout_ms =
@@ -188,7 +189,7 @@ class TopicRound {
         } else if (const auto time = watch_tombstones(pair, theirs, retention)) {
             checks[std::string(mirror_keys::current_at)] = fmt::to_string(*time);
         }
-        if (may_store_checks_) changes.merge(checks);
+        changes.merge(checks);
         if (is_attached) {
             changes[std::string(mirror_keys::source_id)] = pair.source.id.to_string();
             round_.attached_topics.push_back(pair.name);
@@ -206,7 +207,7 @@ class TopicRound {
         const std::string key(metadata::protected_key);
         const auto theirs = source.find(key);
         if (theirs != source.end() && theirs->second.value == "true" && own.find(key) == nullptr &&
-            !find_node_without(*round_.image, metadata::protection_feature))
+            !metadata::find_kafka_node(*round_.image))
             changes[key] = "true";
     }
 
@@ -372,7 +373,6 @@ class TopicRound {
 
     Round& round_;
     const bool has_taken_over_ = round_.has_taken_over();
-    const bool may_store_checks_ = round_.may_store_checks();
     std::vector<protocol::CreateTopicsRequest> creations_;
     std::size_t new_partitions_ = 0;  ///< in the last of them
     std::vector<client::MirrorTopicChange> changes_;

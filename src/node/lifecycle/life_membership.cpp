@@ -7,7 +7,7 @@
 
 #include <moldau/base/log.h>
 #include <moldau/base/plural.h>
-#include <moldau/metadata/mirrors.h>
+#include <moldau/metadata/node_kind.h>
 #include <moldau/node/brokers.h>
 
 #include "life.h"
@@ -48,13 +48,9 @@ struct Countdown {
     runtime::Signal ended;
 };
 
-/// Only Moldau's brokers register the feature of mirrors.
 bool has_active_kafka_broker(const metadata::Image& image) {
-    return std::ranges::any_of(image.brokers, [](const auto& entry) {
-        const auto& features = entry.second.features;
-        return entry.second.active() && std::ranges::find(features, metadata::mirror_feature,
-                                                          &metadata::SupportedFeature::name) == features.end();
-    });
+    return std::ranges::any_of(
+        image.brokers, [](const auto& entry) { return entry.second.active() && metadata::runs_kafka(entry.second); });
 }
 
 }  // namespace

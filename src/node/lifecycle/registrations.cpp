@@ -1,11 +1,9 @@
 #include "registrations.h"
 
-#include <moldau/metadata/enforced_settings.h>
 #include <moldau/metadata/feature_levels.h>
-#include <moldau/metadata/mirrors.h>
+#include <moldau/metadata/node_kind.h>
 #include <moldau/metadata/replication_defaults.h>
 #include <moldau/metadata/retention_defaults.h>
-#include <moldau/metadata/tables.h>
 #include <moldau/metadata/tiered_topics.h>
 
 namespace moldau::node {
@@ -23,11 +21,11 @@ void add_listeners(const std::vector<metadata::Endpoint>& endpoints, auto& reque
 
 void add_features(const NodeOptions& options, auto& request) {
     std::vector<metadata::SupportedFeature> features = metadata::registered_features();
-    features.push_back({std::string(metadata::mirror_feature), 0, 1});
-    features.push_back({std::string(metadata::mirror_checks_feature), 0, 1});
-    features.push_back({std::string(metadata::teams_feature), 0, 1});
-    features.push_back({std::string(metadata::protection_feature), 0, 1});
-    features.push_back({std::string(metadata::table_hold_feature), 0, 1});
+    features.push_back({std::string(metadata::moldau_feature), 0, 1});
+    // Release 0.6 rejects some settings unless all nodes announce these.
+    for (const char* name :
+         {"moldau.mirror.checks", "moldau.teams", "moldau.protection", "moldau.tables.hold", "moldau.tables.options"})
+        features.push_back({name, 0, 1});
     features.push_back({metadata::announce_retention_defaults(options.file), 0, 1});
     features.push_back({metadata::announce_replication_defaults(options.file), 0, 1});
     for (const std::string& name : options.further_features) features.push_back({name, 0, 1});

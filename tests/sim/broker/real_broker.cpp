@@ -137,9 +137,7 @@ class RealBroker final : public BrokerProcess, broker::Host {
         }
         options.file = start.settings;
         if (start.store && start.max_pack_bytes == 0) options.file["moldau.remote.backup.interval.ms"] = "0";
-        if (start.lake)
-            options.further_features = {std::string(metadata::tables_feature),
-                                        std::string(metadata::table_options_feature)};
+        if (start.lake) options.further_features = {std::string(metadata::tables_feature)};
         options.format_if_empty = start.voters.empty();
         return options;
     }

@@ -1,4 +1,5 @@
 #include <moldau/metadata/mirrors.h>
+#include <moldau/metadata/node_kind.h>
 
 #include "cluster.h"
 
@@ -13,7 +14,7 @@ class MirrorRules : public testing::Test {
 
     void SetUp() override {
         auto request = cluster.registration(1);
-        request.features.emplace_back().name = std::string(metadata::mirror_feature);
+        request.features.emplace_back().name = std::string(metadata::moldau_feature);
         ASSERT_EQ(cluster.send(request).error_code, Code::none);
         cluster.send(cluster.heartbeat_of(1));
         ASSERT_EQ(alter(metadata::ResourceType::broker, "", {{"dr.topics.include", ".*"}}), Code::none);

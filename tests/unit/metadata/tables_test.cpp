@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <moldau/metadata/node_kind.h>
 #include <moldau/metadata/tables.h>
 
 namespace moldau::metadata {
@@ -42,13 +43,12 @@ TEST_F(TablesTest, NameComesFromTheTopicUnlessItIsSet) {
     EXPECT_FALSE(table_of("Shop.orders-EU", {}, settings));
 }
 
-TEST_F(TablesTest, OptionsAreCheckedAndNeedBrokersThatFollowThem) {
+TEST_F(TablesTest, OptionsAreChecked) {
     const auto reason = [this](const char* key, const char* value) {
         return rejection("t", {{"moldau.table.mode", "schema"}, {key, value}});
     };
-    add_broker(1, {table_hold_feature, tables_feature});
-    EXPECT_TRUE(reason("moldau.table.key.mode", "text").contains("older Moldau"));
-    add_broker(1, {table_hold_feature, tables_feature, table_options_feature});
+    add_broker(1, {moldau_feature, tables_feature});
+    EXPECT_EQ(reason("moldau.table.key.mode", "text"), "");
     for (const char* text : {"none", "Hour", "days( created_at )"})
         EXPECT_EQ(reason("moldau.table.partitioning", text), "");
     for (const char* text : {"week", "day(", "day()", "none(a)", "bucket(4, id)"})
@@ -60,10 +60,10 @@ TEST_F(TablesTest, OptionsAreCheckedAndNeedBrokersThatFollowThem) {
 }
 
 TEST_F(TablesTest, ModeNeedsACatalogAndNodesThatHoldRecords) {
-    add_broker(1, {table_hold_feature});
+    add_broker(1, {moldau_feature});
     EXPECT_TRUE(rejection("t", text_mode).contains("no broker has a catalog"));
     EXPECT_EQ(rejection("t", {{"moldau.table.mode", "off"}}), "");
-    add_broker(2, {table_hold_feature, tables_feature});
+    add_broker(2, {moldau_feature, tables_feature});
     EXPECT_EQ(rejection("t", text_mode), "");
     EXPECT_TRUE(rejection("__consumer_offsets", text_mode).contains("internal"));
     EXPECT_TRUE(rejection("t", {{"moldau.table.mode", "text"}, {"moldau.table.name", "../x"}}).contains("letters"));
@@ -72,20 +72,20 @@ TEST_F(TablesTest, ModeNeedsACatalogAndNodesThatHoldRecords) {
 }
 
 TEST_F(TablesTest, BrokersMustShareTheirDirectory) {
-    add_broker(1, {table_hold_feature, tables_feature, "moldau.tables.in.a"});
-    add_broker(2, {table_hold_feature, tables_feature, "moldau.tables.in.a"});
+    add_broker(1, {moldau_feature, tables_feature, "moldau.tables.in.a"});
+    add_broker(2, {moldau_feature, tables_feature, "moldau.tables.in.a"});
     EXPECT_EQ(rejection("t", text_mode), "");
-    add_broker(3, {table_hold_feature, tables_feature, "moldau.tables.in.b"});
+    add_broker(3, {moldau_feature, tables_feature, "moldau.tables.in.b"});
     EXPECT_TRUE(rejection("t", text_mode).contains("brokers 1 and 3 do not share"));
-    add_broker(3, {table_hold_feature, tables_feature});
+    add_broker(3, {moldau_feature, tables_feature});
     EXPECT_FALSE(check_table_catalogs(image)) << "one has a REST catalog";
-    add_broker(3, {table_hold_feature, tables_feature}, true);
+    add_broker(3, {moldau_feature, tables_feature}, true);
     EXPECT_TRUE(check_table_catalogs(image)) << "it is stopped";
 }
 
 TEST_F(TablesTest, WritersShareTheTablesAndOnlyThoseOfALostOneMove) {
-    for (const std::int32_t id : {1, 2, 3}) add_broker(id, {table_hold_feature, tables_feature});
-    add_broker(4, {table_hold_feature});
+    for (const std::int32_t id : {1, 2, 3}) add_broker(id, {moldau_feature, tables_feature});
+    add_broker(4, {moldau_feature});
     std::map<TopicId, NodeId> writers;
     std::map<NodeId, int> counts;
     for (std::uint64_t i = 0; i < 900; ++i) {
@@ -94,9 +94,9 @@ TEST_F(TablesTest, WritersShareTheTablesAndOnlyThoseOfALostOneMove) {
     }
     ASSERT_EQ(counts.size(), 3U);
     for (const auto& [broker, count] : counts) EXPECT_NEAR(count, 300, 60) << broker.value();
-    add_broker(2, {table_hold_feature, tables_feature}, true);
+    add_broker(2, {moldau_feature, tables_feature}, true);
     for (const auto& [topic, writer] : writers) EXPECT_EQ(table_writer_of(image, topic) == writer, writer != NodeId(2));
-    for (const std::int32_t id : {1, 3}) add_broker(id, {table_hold_feature, tables_feature}, true);
+    for (const std::int32_t id : {1, 3}) add_broker(id, {moldau_feature, tables_feature}, true);
     EXPECT_EQ(table_writer_of(image, writers.begin()->first), NodeId(4)) << "it reports the lack of a catalog";
 }
 

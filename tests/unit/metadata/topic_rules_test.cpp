@@ -1,6 +1,7 @@
 #include <gtest/gtest.h>
 
 #include <moldau/metadata/enforced_settings.h>
+#include <moldau/metadata/node_kind.h>
 #include <moldau/metadata/topic_rules.h>
 
 namespace moldau::metadata {
@@ -101,20 +102,18 @@ TEST(TopicRules, InvalidPartsAreRejectedWithTheReason) {
     }
 }
 
-TEST(EnforcedSettings, NeedTheFeatureOnEveryNode) {
+TEST(EnforcedSettings, AreRejectedBesideApacheKafka) {
     Image image;
     ControllerRegistration node;
     image.controllers.set(NodeId(3), node);
     EXPECT_TRUE(check_all_nodes_enforce(image, "retention.ms", "1"));
     for (const char* key : {"moldau.rule.r.replicas", "confluent.value.schema.validation", "moldau.drained.brokers"})
         EXPECT_FALSE(check_all_nodes_enforce(image, key, "1")) << key;
-    node.features.push_back({std::string(teams_feature), 0, 1});
-    image.controllers.set(NodeId(3), node);
-    EXPECT_TRUE(check_all_nodes_enforce(image, "moldau.rule.r.replicas", "1"));
     EXPECT_FALSE(check_all_nodes_enforce(image, protected_key, "true"));
     EXPECT_TRUE(check_all_nodes_enforce(image, protected_key, "false"));
-    node.features.push_back({std::string(protection_feature), 0, 1});
+    node.features.push_back({std::string(moldau_feature), 0, 1});
     image.controllers.set(NodeId(3), node);
+    EXPECT_TRUE(check_all_nodes_enforce(image, "moldau.rule.r.replicas", "1"));
     EXPECT_TRUE(check_all_nodes_enforce(image, protected_key, "true"));
 }
 
