@@ -328,7 +328,7 @@ class BrokerMirrors final : public background::Service, public node::MirrorPort 
             report.settings.push_back({key, value});
         if (synchronizer == nullptr) return report;
         report.round_age_ms = synchronizer->age() / std::chrono::milliseconds(1);
-        report.compares_logs = true;
+        report.compares_logs = true;  // the commands of 0.6 require it
         std::size_t of_groups = 0;
         for (const auto& [kind, subject, message] : synchronizer->problems())
             if (kind != client::round_problems::offsets || ++of_groups <= max_reported_problems)

@@ -43,8 +43,7 @@ runtime::Task<Result<Answer>> Channel::send_in_envelope(std::int16_t api_key, st
     const ErrorCode error = reply->message.error_code;
     if (error == ErrorCode::not_controller) co_return fail(Errc::io, "it is not the active controller any more");
     if (error == ErrorCode::principal_deserialization_failure && !origin.groups.empty())
-        co_return fail(Errc::denied,
-                       "the active controller runs Apache Kafka or an older Moldau, and cannot check a user's groups");
+        co_return fail(Errc::denied, "the active controller runs Apache Kafka, and cannot check a user's groups");
     if (error != ErrorCode::none || !reply->message.response_data)
         co_return fail(Errc::unsupported,
                        fmt::format("the controller rejects requests that this broker forwards: {}", error));

@@ -3,7 +3,6 @@
 #include <moldau/net/remote_nodes.h>
 #include <moldau/net/request_header.h>
 #include <moldau/protocol/api_table.h>
-#include <moldau/protocol/messages/api_versions.h>
 #include <moldau/protocol/reader.h>
 
 namespace moldau::net {
@@ -26,9 +25,6 @@ Result<> parse_request_header(Request& request) {
 
 bool is_from_node(const Request& first_request, ListenerKind listener) {
     if (first_request.client_id == node_client_id) return true;
-    // Earlier releases use the client id of the command line, which starts with a later version.
-    if (first_request.client_id == "moldau")
-        return first_request.api_key == protocol::ApiVersionsRequest::api_key && first_request.api_version == 3;
     // Apache Kafka's client ids, with 0 in place of each number.
     std::string pattern;
     for (const char character : first_request.client_id) {

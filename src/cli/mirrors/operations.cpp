@@ -110,9 +110,6 @@ class MirrorRun {
             auto comparison = co_await compare_with_source(operation_, scope);
             if (!comparison)
                 context_.note("moldau: the clusters cannot be compared now: {}", comparison.error().message);
-            if (comparison && !comparison->is_complete)
-                context_.note(
-                    "moldau: first offsets and records are not compared, because an older release runs the mirror");
             if (comparison) differences = std::move(comparison->differences);
             if (reads) CLI_CO_CHECK(check_no_loss(operation_, differences, {round_problems::source_ahead}));
             // The tables show these.

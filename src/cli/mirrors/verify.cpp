@@ -25,9 +25,6 @@ MirrorTask verify_mirror(const Context& context, const MirrorCommand& asked) {
                                     waiting_notes(context), asked.topics.empty()};
     const RecordScope scope = asked.compares_records ? RecordScope::all : RecordScope::doubtful;
     CLI_CO_TRY(comparison, co_await compare_with_source(operation, scope));
-    if (!comparison.is_complete)
-        comparison.differences.push_back(
-            {"unknown", "", "first offsets and records are not compared, because an older release runs the mirror"});
 
     if (context.json()) {
         Json json;

@@ -40,8 +40,7 @@ Task<Outcome<>> add_clients_of(Session& session, NodeId broker, ClientsByKey& cl
 Task<Outcome<ConnectedClients>> fetch_clients(Session& session) {
     CLI_CO_CHECK(co_await session.refresh(std::vector<std::string>()));
     if (!session.offers(protocol::DescribeClientsRequest::api_key))
-        co_return failed(FailureKind::other,
-                         "the bootstrap node runs Apache Kafka or an older Moldau, which cannot list clients");
+        co_return failed(FailureKind::other, "the bootstrap node runs Apache Kafka, which cannot list clients");
     ClientsByKey clients;
     std::vector<NodeId> brokers;
     std::vector<Task<Outcome<>>> calls;

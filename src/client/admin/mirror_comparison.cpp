@@ -87,6 +87,7 @@ std::vector<MirrorDifference> compare_all_ends(const MirrorOperation& operation,
 std::vector<MirrorDifference> select_problems(const MirrorOperation& operation, std::vector<RoundProblem> problems) {
     using namespace round_problems;
     const std::set<std::string_view> selected(operation.topics.begin(), operation.topics.end());
+    // Brokers of 0.6 repeat the problem of a group as an incomplete copy.
     std::set<std::pair<std::string, std::string>> of_groups;
     for (const RoundProblem& problem : problems)
         if (problem.kind == group) of_groups.emplace(problem.subject, problem.message);
@@ -202,10 +203,8 @@ Task<Outcome<MirrorComparison>> compare_with_source(const MirrorOperation& opera
         if (problem.kind == round_problems::round)
             co_return std::unexpected(Failure{FailureKind::other, problem.to_text(), true});
     CLI_CO_TRY(overview, co_await fetch_mirrors(operation.session));
-    MirrorComparison comparison{compare_all_ends(operation, overview, &source),
-                                {},
-                                std::move(last_round.active_groups),
-                                last_round.compares_logs};
+    MirrorComparison comparison{.differences = compare_all_ends(operation, overview, &source),
+                                .active_groups = std::move(last_round.active_groups)};
     for (MirrorDifference& problem : select_problems(operation, std::move(last_round.problems))) {
         const bool is_note = problem.is_warning() ||
                              is_of_kind(problem, {round_problems::acls_stopped, round_problems::expired}) ||
@@ -213,8 +212,7 @@ Task<Outcome<MirrorComparison>> compare_with_source(const MirrorOperation& opera
                               has_grown(mirrored_topic(overview, problem.subject), source, problem.subject));
         (is_note ? comparison.notes : comparison.differences).push_back(std::move(problem));
     }
-    if (comparison.is_complete)
-        CLI_CO_CHECK(co_await resolve_doubts(operation, overview, scope, comparison.differences));
+    CLI_CO_CHECK(co_await resolve_doubts(operation, overview, scope, comparison.differences));
     co_return comparison;
 }
 

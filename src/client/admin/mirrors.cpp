@@ -88,7 +88,6 @@ MirrorInfo mirror_info_of(const MirrorsResponse::MirrorReport& report) {
         info.problems.push_back({each.kind.str(), each.subject.str(), each.message.str()});
     info.taken_schema_ids = report.taken_schema_ids;
     for (const auto& group : report.active_groups) info.active_groups.push_back(group.str());
-    info.compares_logs = report.compares_logs;
     return info;
 }
 

@@ -28,8 +28,6 @@ Task<Outcome<TailAnswer>> ask_about_tails(Session& session, NodeId broker, proto
                                           protocol::DescribeMirrorsRequest request = {}) {
     request.action = static_cast<std::int8_t>(action);
     CLI_CO_TRY(answer, co_await session.call(request, {.node = broker}));
-    if (answer->error_code == protocol::ErrorCode::invalid_config)
-        co_return failed(FailureKind::other, "it runs an older release; use 'moldau storage tails' on that broker");
     if (answer->error_code != protocol::ErrorCode::none)
         co_return std::unexpected(
             failure_of(answer->error_code, fmt::format("the saved tails of broker {}", broker), answer->error_message));

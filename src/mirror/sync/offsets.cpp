@@ -356,11 +356,6 @@ class OffsetRound {
         co_return Outcome<>();
     }
 
-    void report_group(const std::string& topic, const std::string& message) {
-        round_.report(round_problems::group, topic, message);
-        round_.report(round_problems::incomplete, topic, message);  // for the commands of earlier releases
-    }
-
     /// Holds a promotion back if the group would repeat or skip records. Only the operator knows where it has read.
     Task<Outcome<>> compare_offsets(const client::ListedGroup& group, const PartitionOffsets& theirs) {
         MOLDAU_CO_TRY(own, co_await ask_local(group));
@@ -370,12 +365,12 @@ class OffsetRound {
             const Offset here = find_offset(own, name).value_or(no_offset);
             const auto order = compare_group_offset(here, offset, {copy->log_start, copy->high_watermark});
             if (std::is_lt(order)) {
-                report_group(
-                    name.topic,
+                round_.report(
+                    round_problems::group, name.topic,
                     fmt::format("group '{}' has members here, so its offsets cannot be copied; stop them", group.id));
             } else if (std::is_gt(order) && !find_copy(name.topic)->was_writable) {
-                report_group(
-                    name.topic,
+                round_.report(
+                    round_problems::group, name.topic,
                     fmt::format(
                         "group '{}' is at offset {} of partition {} here, and at {} at the source. If it has read "
                         "these records, leave it out with 'moldau mirror alter --exclude-groups'; otherwise run "

@@ -150,11 +150,10 @@ Task<Outcome<>> KafkaTopic::connect_writer(NodeId leader) {
     if (!reply) co_return problem(Code::no_leader, reply.error().message);
     if (std::ranges::none_of(reply->message.supported_features,
                              [](const auto& feature) { return feature.name.view() == protocol::registry_feature; }))
-        co_return problem(
-            Code::not_permitted,
-            fmt::format("Broker {} leads _schemas, but is Apache Kafka or an older Moldau, so schemas can "
-                        "only be read. Move the leadership to a current Moldau broker.",
-                        leader));
+        co_return problem(Code::not_permitted,
+                          fmt::format("Broker {} leads _schemas, but runs Apache Kafka, so schemas can "
+                                      "only be read. Move the leadership to a current Moldau broker.",
+                                      leader));
     writer_node_ = leader;
     co_return Outcome<>();
 }

@@ -87,21 +87,18 @@ TEST_F(SharedListenerTest, NodeIsServedWhileClientsHoldTheBudget) {
 }
 
 TEST(FirstHeader, DistinguishesNodesFromClients) {
-    const auto is_node = [](const char* client_id, ListenerKind listener, std::int16_t version = 3) {
+    const auto is_node = [](const char* client_id, ListenerKind listener) {
         Request request;
-        request.api_key = api_versions_key;
-        request.api_version = version;
         request.client_id = client_id;
         return is_from_node(request, listener);
     };
     for (const char* id :
-         {"moldau", "broker-10-fetcher-3", "broker-1-txn-marker-sender", "AddPartitionsManager-client-7"})
+         {"moldau-node", "broker-10-fetcher-3", "broker-1-txn-marker-sender", "AddPartitionsManager-client-7"})
         EXPECT_TRUE(is_node(id, ListenerKind::inter_broker)) << id;
     for (const char* id : {"moldau-node", "raft-client-3000", "12"})
         EXPECT_TRUE(is_node(id, ListenerKind::controller)) << id;
-    for (const char* id : {"", "12", "rdkafka", "broker-a-fetcher-0"})
+    for (const char* id : {"", "12", "moldau", "rdkafka", "broker-a-fetcher-0"})
         EXPECT_FALSE(is_node(id, ListenerKind::inter_broker)) << id;
-    EXPECT_FALSE(is_node("moldau", ListenerKind::inter_broker, protocol::ApiVersionsRequest::max_version));
 }
 
 }  // namespace

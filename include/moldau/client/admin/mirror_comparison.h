@@ -32,7 +32,6 @@ struct MirrorComparison {
     std::vector<MirrorDifference> differences{};
     std::vector<MirrorDifference> notes{};  ///< expected differences, and offsets that change too fast to be compared
     std::vector<std::string> active_groups{};
-    bool is_complete = false;  ///< false: an older release runs the rounds, and compares neither log starts nor records
 };
 
 /// A topic counts as caught up once it has the records that the source had at the call, so the source may be in use.

@@ -106,7 +106,6 @@ struct MirrorInfo {
     std::vector<RoundProblem> problems{};           ///< of the last round
     std::vector<std::int32_t> taken_schema_ids{};   ///< from synchronize_schemas(), ascending
     std::vector<std::string> active_groups{};       ///< those that read its topics at the source
-    bool compares_logs = false;                     ///< false: an older release runs the rounds
 };
 
 struct MirrorOverview {
@@ -165,7 +164,7 @@ struct AttachmentPreview {
     std::vector<Other> others{};
 };
 
-/// Takes `changes` as check_mirror() does. Fails with a broker of an earlier release.
+/// Takes `changes` as check_mirror() does.
 runtime::Task<Outcome<AttachmentPreview>> preview_attachment(Session& session, std::string mirror,
                                                              MirrorChanges changes);
 /// Returns the present log ends of the source, for the mirror's copies.
