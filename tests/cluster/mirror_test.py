@@ -130,7 +130,7 @@ class MirrorTest(unittest.TestCase):
         b.run("cluster", "health", "--wait", "60s")
         self.assertIn("moldau storage tails list", a.attempt("cluster", "health").stdout)
         a.run("topic", "create", "rescued")
-        a.run("mirror", "tails", "--to", "rescued", "--discard", "--execute")
+        a.run("cluster", "tails", "--to", "rescued", "--discard", "--execute")
         self.assertEqual(a.read("rescued"), ["diverged"])
         a.run("cluster", "health", "--wait", "60s")
         print(f"{len(kept)} acknowledged records, {KILLS} kills")
@@ -163,7 +163,7 @@ class MirrorTest(unittest.TestCase):
         replicas.wait_until_equal([*directories, second.data / f"{TOPIC}-0"])
         a.run("topic", "create", "rescued")
         first.wait_until_complete()
-        a.run("mirror", "tails", "--to", "rescued", "--execute")
+        a.run("cluster", "tails", "--to", "rescued", "--execute")
         self.assertEqual(set(a.read("rescued")), {"new"}, "only the records that the other cluster lacks")
 
     def test_topic_gets_replicas_of_source_unless_default_is_set_or_brokers_lack(self):

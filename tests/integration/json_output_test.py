@@ -98,7 +98,6 @@ mirror rejoin dr --execute
 mirror verify dr
 mirror switch dr --execute ?
 mirror failover dr --execute
-mirror tails
 mirror delete dr --execute
 remote check --config {folder}/store.properties
 remote list --config {folder}/store.properties

@@ -128,7 +128,7 @@ class CompactionTest(Drill):
         self.b.run("mirror", "attach", "dr", "--execute")
         self.b.run("mirror", "restore", "dr", "--execute")
         self.b.run("topic", "create", "rescued")
-        self.b.run("mirror", "tails", "--to", "rescued", "--execute")
+        self.b.run("cluster", "tails", "--to", "rescued", "--execute")
         self.assertEqual(self.b.read("rescued"), ["drilled"])
 
     def save_tail(self, tail, newer):
@@ -472,7 +472,7 @@ class TailsTest(Drill):
             self.b.run("mirror", "failover", "dr", "--execute")
             writer.stdin.write(b"late\n")
         self.go_back()
-        self.a.run("mirror", "tails", "--to", "t", "--execute")
+        self.a.run("cluster", "tails", "--to", "t", "--execute")
         self.assertEqual(self.a.read("t"), [*numbers(0, 10), "early", "late"])
 
     def test_tail_that_may_repeat_records_needs_flag(self):
@@ -482,8 +482,8 @@ class TailsTest(Drill):
         self.b.write("t", numbers(10, 30))
         self.b.run("topic", "trim", "t", "--before", 20, "--execute")
         self.go_back()
-        self.assertIn("--accept-repeats", self.a.rejects("mirror", "tails", "--to", "t", "--execute"))
-        self.a.run("mirror", "tails", "--to", "t", "--accept-repeats", "--execute")
+        self.assertIn("--accept-repeats", self.a.rejects("cluster", "tails", "--to", "t", "--execute"))
+        self.a.run("cluster", "tails", "--to", "t", "--accept-repeats", "--execute")
         self.assertEqual(self.a.read("t")[-1], "stranded")
 
     def save_tail(self, values, *flags):
@@ -500,7 +500,7 @@ class TailsTest(Drill):
         values = [*["same" * 250] * 1000, "large" * 100_000, "last"]
         self.save_tail(values)
         self.b.run("topic", "create", "rescued", "--config", "max.message.bytes=400000")
-        produce = ("mirror", "tails", "--to", "rescued", "--execute")
+        produce = ("cluster", "tails", "--to", "rescued", "--execute")
         self.assertIn("The next run goes on", self.b.rejects(*produce))
         self.assertEqual(len(self.b.read("rescued")), 1000)
         self.b.write("rescued", ["foreign"])
@@ -518,7 +518,7 @@ class TailsTest(Drill):
         self.b.wait_for("dr", "t", phase="copying")
         self.save_tail(["small", "large" * 100_000], "--partition", 3)
         self.b.run("topic", "create", "rescued", "--partitions", 2, "--config", "max.message.bytes=400000")
-        produce = ("mirror", "tails", "--to", "rescued", "--execute")
+        produce = ("cluster", "tails", "--to", "rescued", "--execute")
         self.b.rejects(*produce)
         self.assertEqual(self.b.read("rescued"), ["small"])
         self.b.run("config", "alter", "--topic", "rescued", "--delete", "max.message.bytes")
@@ -531,17 +531,17 @@ class TailsTest(Drill):
         self.start_with_copy()
         self.save_tail(["drilled"])
         self.b.run("topic", "create", "rescued")
-        produce = ("mirror", "tails", "--to", "rescued", "--execute")
+        produce = ("cluster", "tails", "--to", "rescued", "--execute")
         self.b.run(*produce)
         self.b.run("topic", "trim", "rescued", "--before", 1, "--execute")
         self.assertIn("choose another topic", self.b.rejects(*produce, "--discard"))
-        self.assertEqual(len(self.b.json("mirror", "tails")["tails"]), 1)
+        self.assertEqual(len(self.b.json("cluster", "tails")["tails"]), 1)
 
     def test_tail_stays_if_retention_of_target_has_passed(self):
         self.start_with_copy()
         self.save_tail(["drilled"])
         self.b.run("topic", "create", "short", "--config", "retention.ms=1")
-        self.assertIn("were not deleted", self.b.rejects("mirror", "tails", "--to", "short", "--discard", "--execute"))
+        self.assertIn("were not deleted", self.b.rejects("cluster", "tails", "--to", "short", "--discard", "--execute"))
 
     def test_tails_of_recreated_topic_are_not_taken_for_replicas(self):
         self.start_with_copy()
@@ -553,9 +553,9 @@ class TailsTest(Drill):
         self.b.wait_for("dr", "t", high_watermark=10)
         self.save_tail(["second"])
         self.b.run("topic", "create", "rescued")
-        produce = ("mirror", "tails", "--to", "rescued", "--discard", "--execute")
+        produce = ("cluster", "tails", "--to", "rescued", "--discard", "--execute")
         self.assertIn("was recreated", self.b.rejects(*produce))
-        self.b.run(*produce, "--since", self.b.json("mirror", "tails")["tails"][0]["saved_at"])
+        self.b.run(*produce, "--since", self.b.json("cluster", "tails")["tails"][0]["saved_at"])
         self.b.run(*produce)
         self.assertEqual(self.b.read("rescued"), ["second", "first"])
 
@@ -573,15 +573,15 @@ class TailsTest(Drill):
             self.b.run("mirror", "attach", "dr", "--execute")
             self.b.run("mirror", "restore", "dr", "--execute")
         self.b.run("topic", "create", "rescued")
-        (tail,) = self.b.json("mirror", "tails", "--to", "rescued")["tails"]
+        (tail,) = self.b.json("cluster", "tails", "--to", "rescued")["tails"]
         self.assertEqual([tail[key] for key in ("first", "files", "records", "uncommitted")], [10, 2, 4, 2])
         self.assertEqual(self.b.read("rescued"), [])
-        into_itself = ("mirror", "tails", "--to", "t", "--discard", "--execute")
+        into_itself = ("cluster", "tails", "--to", "t", "--discard", "--execute")
         self.assertIn("come from a failover test", self.b.rejects(*into_itself))
         self.assertIn("read-only", self.b.rejects(*into_itself, "--since", "1h"))
-        self.b.run("mirror", "tails", "--to", "rescued", "--discard", "--execute")
+        self.b.run("cluster", "tails", "--to", "rescued", "--discard", "--execute")
         self.assertEqual(self.b.read("rescued"), ["first-plain", "first-committed", "second-plain", "second-committed"])
-        self.assertEqual(self.b.json("mirror", "tails")["tails"], [])
+        self.assertEqual(self.b.json("cluster", "tails")["tails"], [])
 
 
 if __name__ == "__main__":

@@ -45,7 +45,7 @@ class RejoinTest(TwoNodes):
             self.a.run(*rejoin, "--execute")
         self.a.run("mirror", "switch", "back", "--execute")
         self.assertEqual(self.state(self.a, self.node_a), ("-1", 8))
-        self.a.run("mirror", "tails", "--topics", "t", "--to", "t", "--discard", "--execute")
+        self.a.run("cluster", "tails", "--topics", "t", "--to", "t", "--discard", "--execute")
         self.assertEqual(self.a.read("t"), [*numbers(0, 10), *numbers(200, 205), *numbers(100, 105)])
 
     def test_plan_names_records_that_the_source_has_deleted(self):

@@ -166,8 +166,8 @@ class SavedTailsTest(TwoNodes):
         for command in ("attach", "restore"):
             self.b.run("mirror", command, "dr", "--execute")
         self.b.run("topic", "create", "_schemas", "--if-not-exists", "--config", "cleanup.policy=delete")
-        self.assertIn("only the schema registry", self.b.rejects("mirror", "tails", "--to", "_schemas", "--execute"))
-        self.assertIn("only the brokers", self.b.rejects("mirror", "tails", "--to", "__consumer_offsets", "--execute"))
+        self.assertIn("only the schema registry", self.b.rejects("cluster", "tails", "--to", "_schemas", "--execute"))
+        self.assertIn("only the brokers", self.b.rejects("cluster", "tails", "--to", "__consumer_offsets", "--execute"))
         self.assertEqual(self.b.read("_schemas"), [])
 
 

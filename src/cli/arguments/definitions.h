@@ -22,7 +22,6 @@ void define_config(CLI::App& root, Plan& plan);
 void define_cluster(CLI::App& root, Plan& plan);
 void define_partition(CLI::App& root, Plan& plan);
 void define_cluster_moves(CLI::App& cluster, Plan& plan);
-/// `cluster tails`: the same command as `mirror tails`, which needs no mirror.
 void define_cluster_tails(CLI::App& cluster, Plan& plan);
 void define_balancer(CLI::App& root, Plan& plan);
 void define_migrate(CLI::App& root, Plan& plan);

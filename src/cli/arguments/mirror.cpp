@@ -108,7 +108,7 @@ constexpr MirrorVerbRow tails_verb{
     MirrorVerb::tails, "tails", "List, produce again or discard saved tails (records that brokers cut from their logs)",
     "--topics orders --to orders --discard --execute"};
 
-constexpr std::array<MirrorVerbRow, 15> mirror_verbs{{
+constexpr std::array<MirrorVerbRow, 14> mirror_verbs{{
     {MirrorVerb::create, "create",
      "Create a mirror, which continuously copies topics and group offsets from another cluster into this one",
      "dr --source old1:9092 --topics '.*' --execute"},
@@ -129,14 +129,13 @@ constexpr std::array<MirrorVerbRow, 15> mirror_verbs{{
      "dr --source a1:9092 --execute"},
     {MirrorVerb::rejoin, "rejoin",
      "After a failover or a drill, make this cluster mirror the other one again. Records that only this cluster has "
-     "are removed from its topics, and saved for 'mirror tails'",
+     "are removed from its topics, and saved for 'cluster tails'",
      "back --source b1:9092 --execute"},
     {MirrorVerb::attach, "attach", "Make the former source mirror the promoted topics; one step of 'mirror rejoin'",
      "back --execute"},
     {MirrorVerb::restore, "restore",
      "Save and remove this cluster's records that the source lacks, then resume copying; one step of 'mirror rejoin'",
      "back --execute"},
-    tails_verb,
     {MirrorVerb::remove, "delete", "Delete a mirror whose topics are all promoted; the topics are kept",
      "dr --execute"},
 }};

@@ -125,7 +125,7 @@ runtime::Task<void> show_attachment(const Context& context, const MirrorCommand&
     if (removes_records && !preview->own_records.empty())
         context.note(
             "The brokers will save in files the records that only this cluster has, and then remove them from the "
-            "topics; see 'moldau mirror tails --help'. If clients still use this cluster, you are running the "
+            "topics; see 'moldau cluster tails --help'. If clients still use this cluster, you are running the "
             "command against the wrong cluster.");
     if (std::ranges::count(preview->others, "", &AttachmentPreview::Other::topic) > 0)
         context.note("The commands below do not restore ACLs. Save them first with 'moldau export'.");

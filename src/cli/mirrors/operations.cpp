@@ -249,7 +249,7 @@ class MirrorRun {
                 ? "No partition has diverged.\n"
                 : table.text() +
                       "\nThe brokers will save these records in files, and then remove them from the topics; see "
-                      "'moldau mirror tails --help'.\n";
+                      "'moldau cluster tails --help'.\n";
         for (const OffsetInTail& each : groups) {
             text += visible(
                 each.has_members

@@ -1,4 +1,4 @@
-// cluster tails, which is also called mirror tails.
+// cluster tails.
 
 #include <algorithm>
 #include <set>

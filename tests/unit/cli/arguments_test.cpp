@@ -347,15 +347,13 @@ TEST(Arguments, PartitionsAreFilteredByTheFlagsOfKafkaTopics) {
     EXPECT_FALSE(plan_of<TopicDescribe>("topic describe").only.any());
 }
 
-TEST(Arguments, TailsIsACommandOfClusterAndOfMirror) {
-    for (const std::string group : {"cluster", "mirror"}) {
-        const auto tails = plan_of<MirrorCommand>(group + " tails --to rescued --discard --execute");
-        EXPECT_TRUE(tails.verb == MirrorCommand::Verb::tails) << group;
-        EXPECT_EQ(tails.target, "rescued");
-        EXPECT_TRUE(tails.discards);
-        EXPECT_TRUE(tails.executes);
-        EXPECT_TRUE(help_of(group + " tails --help").contains("moldau " + group + " tails --topics"));
-    }
+TEST(Arguments, ReadsClusterTails) {
+    const auto tails = plan_of<MirrorCommand>("cluster tails --to rescued --discard --execute");
+    EXPECT_TRUE(tails.verb == MirrorCommand::Verb::tails);
+    EXPECT_EQ(tails.target, "rescued");
+    EXPECT_TRUE(tails.discards);
+    EXPECT_TRUE(tails.executes);
+    EXPECT_TRUE(help_of("cluster tails --help").contains("moldau cluster tails --topics"));
 }
 
 TEST(Arguments, ReadsTransactionCommands) {
