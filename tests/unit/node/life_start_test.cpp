@@ -3,15 +3,26 @@
 #include <array>
 #include <fstream>
 #include <iterator>
+#include <set>
 
 #include <moldau/protocol/batch_builder.h>
 #include <moldau/raft/format.h>
 
 #include "controller/metadata_records.h"
 #include "life_machine.h"
+#include "lifecycle/registrations.h"
 
 namespace moldau::node {
 namespace {
+
+TEST(Registration, AnnouncesTheFeaturesThatRelease06Checks) {
+    std::set<std::string> names;
+    const protocol::ControllerRegistrationRequest request = controller_registration(NodeOptions(), Uuid());
+    for (const auto& feature : request.features) names.insert(feature.name.str());
+    for (const char* name : {"moldau.mirror", "moldau.mirror.checks", "moldau.teams", "moldau.protection",
+                             "moldau.tables.hold", "moldau.tables.options"})
+        EXPECT_TRUE(names.contains(name)) << name;
+}
 
 /// Flips a bit of the record that made `topic`.
 void damage(runtime::MemoryDisk& disk, std::string_view topic) {
