@@ -78,22 +78,44 @@ jobs:
           ../packaging/release/notes "$GITHUB_REF_NAME" "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" > "$RUNNER_TEMP/notes.md"
           gh release create "$GITHUB_REF_NAME" --verify-tag --notes-file "$RUNNER_TEMP/notes.md" --latest="$IS_LATEST" ./*
 
-  # A job of its own, so that a failed upload can be repeated although the release exists.
-  registries:
+  # Jobs of their own, so that a failed upload can be repeated although the release exists.
+  # The registries trust this file's name together with the job's environment, so no secret is stored.
+  pypi:
+    needs: publish
+    runs-on: ubuntu-24.04
+    environment: pypi
+    permissions:
+      id-token: write
+    steps:
+      - uses: actions/download-artifact@v8
+        with:
+          pattern: files-debian12-*
+          path: files
+          merge-multiple: true
+      # The source package only explains which platforms have a wheel.
+      - run: mkdir dist && mv files/*.whl "files/moldau-${GITHUB_REF_NAME#v}.tar.gz" dist
+      - uses: pypa/gh-action-pypi-publish@release/v1
+        with:
+          skip-existing: true
+
+  npm:
     needs: [version, publish]
     runs-on: ubuntu-24.04
+    environment: npm
+    permissions:
+      contents: read
+      id-token: write
     steps:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
+      - uses: actions/setup-node@v7
+        with: {node-version: 26, package-manager-cache: false}
       - uses: actions/download-artifact@v8
         with:
           pattern: files-debian12-*
           path: dist
           merge-multiple: true
-      - name: Upload the wheels and the npm packages
-        env:
-          PYPI_TOKEN: ${{ secrets.PYPI_TOKEN }}
-          NPM_TOKEN: ${{ secrets.NPM_TOKEN }}
+      - env:
           IS_LATEST: ${{ needs.version.outputs.is_latest }}
-        run: packaging/release/upload dist "$IS_LATEST"
+        run: packaging/npm/publish dist "$IS_LATEST"

@@ -1,14 +1,19 @@
 #!/usr/bin/env python3
-"""The workflows pass actionlint, and a push builds all that a release needs. Needs micromamba."""
+"""The workflows pass actionlint, and a push builds all that a release needs. Needs micromamba and Node.js."""
 
 import fnmatch
+import http.server
 import itertools
+import json
+import os
 import pathlib
 import re
 import subprocess
 import sys
 import tempfile
+import threading
 import unittest
+import urllib.parse
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "lib"))
 
@@ -27,6 +32,8 @@ FIRST_ON_NODE_24 = {
     "download-artifact": 7,
     "upload-pages-artifact": 5,
     "deploy-pages": 5,
+    "setup-node": 5,
+    "setup-micromamba": 3,
 }
 
 
@@ -51,9 +58,16 @@ class WorkflowsTest(unittest.TestCase):
 
     def test_no_action_needs_node_20(self):
         text = "".join(path.read_text() for path in WORKFLOWS.iterdir())
-        used = re.findall(r"uses: actions/([\w-]+)\S*@v(\d+)", text)
+        used = re.findall(r"uses: [\w-]+/([\w-]+)\S*@v(\d+)", text)
         self.assertEqual(dict(used).keys(), FIRST_ON_NODE_24.keys())
         self.assertEqual([name for name, version in used if int(version) < FIRST_ON_NODE_24[name]], [])
+
+    def test_registries_get_no_stored_secret(self):
+        text = (WORKFLOWS / "release.yml").read_text()
+        self.assertNotIn("secrets.", text)
+        for name in ("pypi", "npm"):
+            job = yaml.safe_load(text)["jobs"][name]
+            self.assertEqual((job["environment"], job["permissions"]["id-token"]), (name, "write"))
 
     def test_sanitizers_have_a_job_in_which_a_skip_fails(self):
         job = yaml.safe_load((WORKFLOWS / "ci.yml").read_text())["jobs"]["test"]
@@ -120,6 +134,87 @@ class NotesTest(unittest.TestCase):
         done = self.print_notes("v99.0.0")
         self.assertEqual((done.returncode, done.stdout), (1, ""))
         self.assertIn("## 99.0.0", done.stderr)
+
+
+class NpmRegistry(http.server.BaseHTTPRequestHandler):
+    """Stands in for the registry, and for GitHub's service that identifies a workflow."""
+
+    def log_message(self, *_):
+        pass
+
+    def respond(self):
+        path = urllib.parse.unquote(urllib.parse.urlsplit(self.path).path)
+        body = json.loads(self.rfile.read(int(self.headers.get("Content-Length", 0))) or "null")
+        status, answer = self.handle_call(path, body, self.headers.get("Authorization", "").removeprefix("Bearer "))
+        content = json.dumps(answer).encode()
+        self.send_response(status)
+        self.send_header("Content-Type", "application/json")
+        self.send_header("Content-Length", str(len(content)))
+        self.end_headers()
+        self.wfile.write(content)
+
+    do_GET = do_POST = do_PUT = respond
+
+    def handle_call(self, path, body, token):
+        packages, trusted = self.server.packages, self.server.trusted
+        if path == "/identity":
+            return 200, {"value": "workflow"}
+        if name := re.fullmatch(r"/-/npm/v1/oidc/token/exchange/package/(.+)", path):
+            return (201, {"token": f"for {name[1]}"}) if token == "workflow" and name[1] in trusted else (404, {})
+        if (name := re.fullmatch(r"/-/package/(.+)/trust", path)) and token == "owner" and name[1] in packages:
+            (trusted[name[1]],) = body
+            return 201, body
+        if self.command == "PUT" and token in ("owner", f"for {path[1:]}"):
+            package = packages.setdefault(path[1:], {"name": path[1:], "versions": {}, "dist-tags": {}})
+            if body["versions"].keys() & package["versions"].keys():
+                return 403, {}
+            for key in ("versions", "dist-tags"):
+                package[key] |= body[key]
+            return 201, {}
+        return (200, packages[path[1:]]) if self.command == "GET" and path[1:] in packages else (404, {})
+
+
+class NpmTest(unittest.TestCase):
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.registry = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), NpmRegistry))
+        self.registry.packages, self.registry.trusted = {}, {}
+        threading.Thread(target=self.registry.serve_forever).start()
+        self.addCleanup(self.registry.shutdown)
+        self.address = f"//127.0.0.1:{self.registry.server_port}/"
+
+    def run_script(self, name, *arguments, is_owner=False):
+        (self.folder / ".npmrc").write_text(f"{self.address}:_authToken=owner\n" if is_owner else "")
+        variables = {"PATH": os.environ["PATH"], "HOME": self.folder, "NPM_CONFIG_REGISTRY": f"http:{self.address}"}
+        if not is_owner:
+            variables |= {
+                "GITHUB_ACTIONS": "true",
+                "GITHUB_SERVER_URL": "https://github.example",
+                "GITHUB_REPOSITORY": "Owner/moldau",
+                "ACTIONS_ID_TOKEN_REQUEST_URL": f"http:{self.address}identity",
+                "ACTIONS_ID_TOKEN_REQUEST_TOKEN": "request",
+            }
+        subprocess.run([ROOT / "packaging/npm" / name, *arguments], env=variables, check=True, capture_output=True)
+
+    def test_workflow_publishes_without_a_token_once_the_owner_has_claimed_the_names(self):
+        (self.folder / "release").mkdir()
+        (self.folder / "release/moldau").touch()
+        for machine in ("x86_64", "aarch64"):
+            archive = self.folder / f"moldau-1.2.3-linux-{machine}.tar.gz"
+            subprocess.run(["tar", "-C", self.folder, "-czf", archive, "release"], check=True)
+            self.run_script("pack", archive, self.folder)
+        with self.assertRaises(subprocess.CalledProcessError):
+            self.run_script("publish", self.folder, "true")
+        self.run_script("claim", "Owner/moldau", is_owner=True)
+        for _ in range(2):
+            self.run_script("publish", self.folder, "true")
+        self.assertEqual(self.registry.packages.keys(), {"moldau", "@moldau/linux-x64", "@moldau/linux-arm64"})
+        claims = {"repository": "Owner/moldau", "workflow_ref": {"file": "release.yml"}, "environment": "npm"}
+        for name, package in self.registry.packages.items():
+            self.assertEqual(self.registry.trusted[name]["claims"], claims)
+            self.assertEqual(package["dist-tags"], {"latest": "1.2.3"})
+            repository = package["versions"]["1.2.3"]["repository"]
+            self.assertEqual(repository["url"], "git+https://github.example/Owner/moldau.git")
 
 
 if __name__ == "__main__":
