@@ -12,7 +12,7 @@ WORKDIR /sources
 # A layer of its own, so that a change of the sources installs nothing again.
 COPY dev .
 COPY packaging/toolchain packaging/
-RUN ./dev setup ca-certificates && ./dev setup
+RUN ./dev setup
 COPY . .
 ARG MOLDAU_COMMIT
 RUN ./dev build release moldau && strip -o /moldau build/release/moldau

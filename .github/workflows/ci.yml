@@ -35,16 +35,16 @@ jobs:
       CCACHE_MAXSIZE: 2G
       MOLDAU_NO_SKIPS: 1
     steps:
-      - name: Install Git
+      - name: Install what the actions need
         run: |
           apt-get update -q
-          apt-get install -y -q --no-install-recommends ca-certificates git zstd procps
+          apt-get install -y -q --no-install-recommends ca-certificates git zstd
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@v7
         with:
           fetch-depth: 0  # the linters compare with an old commit
           persist-credentials: false
-      - uses: mamba-org/setup-micromamba@v2  # ./dev installs the toolchain with it
+      - uses: mamba-org/setup-micromamba@v3  # ./dev installs the toolchain with it
         with: {micromamba-binary-path: /usr/local/bin/micromamba, init-shell: none, generate-run-shell: false}
       - uses: actions/cache/restore@v6
         with:
@@ -70,8 +70,7 @@ jobs:
     container: debian:${{ matrix.debian }}
     steps:
       - uses: actions/checkout@v7
-      - run: apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates
-      - uses: mamba-org/setup-micromamba@v2  # ./dev installs the toolchain with it
+      - uses: mamba-org/setup-micromamba@v3  # ./dev installs the toolchain with it
         with: {micromamba-binary-path: /usr/local/bin/micromamba, init-shell: none, generate-run-shell: false}
       - name: Build the packages
         shell: bash
@@ -172,8 +171,7 @@ jobs:
       artifact: site-${{ github.run_attempt }}  # The deployment rejects a name that an earlier attempt has used too.
     steps:
       - uses: actions/checkout@v7
-      - run: apt-get update -q && apt-get install -y -q --no-install-recommends ca-certificates
-      - uses: mamba-org/setup-micromamba@v2  # ./dev installs the toolchain with it
+      - uses: mamba-org/setup-micromamba@v3  # ./dev installs the toolchain with it
         with: {micromamba-binary-path: /usr/local/bin/micromamba, init-shell: none, generate-run-shell: false}
       - run: ./dev docs site
       - uses: actions/upload-pages-artifact@v5

@@ -17,7 +17,7 @@ PACKAGES = "./dev package test; ./dev archive bookworm; ./dev sandbox-packages t
 
 # The parts of a kind start in this order. An empty MOLDAU_SOAK drops the bounds on time, because other parts run too.
 PARTS = (
-    Part("build", Kind.PREPARES, f"{PREREQUISITES}; ./dev setup --java; ./dev build; tests/lib/last_release.py"),
+    Part("build", Kind.PREPARES, f"{PREREQUISITES}; ./dev setup --clients; ./dev build; tests/lib/last_release.py"),
     Part("interop", Kind.WAITS, "MOLDAU_SOAK= MOLDAU_KAFKA_IMAGES=10 ./dev soak interop"),
     Part("system", Kind.WAITS, "MOLDAU_SOAK= ./dev soak system"),
     Part("packages", Kind.WAITS, PACKAGES),
