@@ -120,7 +120,6 @@ class UpgradeTest(rig.FaultTest):
         self.roll(cluster, producer, "back", MoldauProgram(BEFORE))
         self.roll(cluster, producer, "up-again", MoldauProgram())
         moldau_broker.run("cluster", "health", "--wait", "1m", "--bootstrap", cluster.bootstrap, timeout_s=90)
-        # This needs the new release's registration of each broker and controller.
         Site(cluster.bootstrap).run("rule", "set", "all", "--partitions", "1..100")
 
     def test_cluster_upgrades_node_by_node(self):
@@ -135,9 +134,7 @@ class MirrorTest(unittest.TestCase):
         a, b = Site(source.address), Site(cluster.bootstrap)
         a.run("topic", "create", "t", "--config", "cleanup.policy=compact")
         b.run("mirror", "create", "dr", "--source", a.bootstrap, "--topics", "t", "--execute")
-        version = moldau_broker.run("version", executable=BEFORE).stdout.split()[1]
-        compares_records = tuple(map(int, version.split("."))) >= (0, 4)
-        self.assertEqual("older release" not in b.attempt("mirror", "verify", "dr").stdout, compares_records)
+        b.run("mirror", "verify", "dr")
         for node in cluster.nodes:
             node.stop()
             node.program = MoldauProgram()

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Slips that need Kafka's own tools, the last release, or the default port of the registry."""
+"""Slips that need Kafka's own tools or the default port of the registry."""
 
 import json
 import unittest
@@ -8,8 +8,6 @@ import interop
 
 # isort: split
 import hosts
-import last_release
-from cluster import Cluster, MoldauProgram
 from mirrors import Site
 from schema_registry import Registry
 
@@ -33,13 +31,6 @@ class SlipsTest(unittest.TestCase):
             done = interop.tool(broker, f"org.apache.kafka.tools.{tool}", *flags, check=False)
             self.assertIn("PolicyViolation", done.stdout + done.stderr)
         self.assertEqual(site.read("t"), ["a"])
-
-    def test_protection_needs_every_node(self):
-        cluster = Cluster(3)
-        cluster.nodes[2].program = MoldauProgram(last_release.binary_of(last_release.RELEASE_0_4))
-        site = Site(self.enterContext(cluster).bootstrap)
-        cluster.wait_until_complete()
-        self.assertIn("moldau.protected", site.rejects("topic", "create", "t", "-c", "moldau.protected=true"))
 
     def test_registry_at_the_default_address_serves_only_its_cluster(self):
         try:

@@ -169,7 +169,7 @@ class DirectoryTest(unittest.TestCase):
         rows = engines.rows("duckdb", iceberg_readers.Table("t", directory=directory / "lake"), columns=["value"])
         self.assertEqual(rows, [{"value": "a"}, {"value": "ü"}])
 
-    def test_table_of_release_0_4_goes_on_and_three_engines_read_it(self):
+    def test_table_of_the_last_release_goes_on_and_three_engines_read_it(self):
         directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         *ports, registry_port = processes.free_ports(3)
         registry, lake = Registry(registry_port), directory / "lake"
@@ -179,7 +179,7 @@ class DirectoryTest(unittest.TestCase):
             return {"type": "record", "name": "Order", "fields": [{"name": name, "type": kind}]}
 
         steps = (
-            (last_release.binary_of(last_release.RELEASE_0_4), (), order("userId", "int"), b"\2"),
+            (last_release.binary(), (), order("userId", "int"), b"\2"),
             (None, (), order("userId", "double"), struct.pack("<d", 2.5)),
             (None, ("partitioning=none", "lower.case.names=true"), ["null", order("userId", "int")], b"\2\6"),
         )

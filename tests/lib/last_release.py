@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The binary of the last release, for the tests of upgrades.
 
-As a program, it prints the path. With --all it also builds the older releases that tests use.
+As a program, it prints the path.
 """
 
 import os
@@ -16,20 +16,16 @@ from cache_lock import locked
 from moldau_broker import ROOT
 
 COMMIT = (ROOT / "packaging/last-release").read_text().strip()
-RELEASE_0_4 = "e77ae277"
 
 
 def binary():
-    """Returns $MOLDAU_BEFORE, or without it the last release."""
-    return os.environ.get("MOLDAU_BEFORE") or binary_of(COMMIT)
-
-
-def binary_of(commit):
-    """Builds a release once, and keeps it in the user's cache."""
-    folder = CACHE.parent / f"release-{commit}"
+    """Returns $MOLDAU_BEFORE, or without it the last release, which is built once and kept in the user's cache."""
+    if os.environ.get("MOLDAU_BEFORE"):
+        return os.environ["MOLDAU_BEFORE"]
+    folder = CACHE.parent / f"release-{COMMIT}"
     with locked(folder):
         if not folder.is_dir():
-            _build(commit, folder)
+            _build(COMMIT, folder)
     return str(folder / "moldau")
 
 
@@ -44,16 +40,12 @@ def _build(commit, folder):
         built.mkdir()
         subprocess.run(["tar", "-x", "-C", sources], input=archive.stdout, check=True)
         environment = {**os.environ, "MOLDAU_COMMIT": commit}
-        # No test measures 0.4, so the quick build of `./dev run` suffices for it.
-        command = ["run", "--help"] if commit == RELEASE_0_4 else ["build", "release", "moldau"]
-        subprocess.run([sources / "dev", *command], env=environment, stdout=sys.stderr, check=True)
+        subprocess.run([sources / "dev", "build", "release", "moldau"], env=environment, stdout=sys.stderr, check=True)
         shutil.copy(sources / "build/release/moldau", built)
         built.rename(folder)
 
 
 if __name__ == "__main__":
-    if sys.argv[1:] not in ([], ["--all"]):
-        sys.exit(__doc__)
     if sys.argv[1:]:
-        binary_of(RELEASE_0_4)
+        sys.exit(__doc__)
     print(binary())
