@@ -98,6 +98,7 @@ class RenderingTest(unittest.TestCase):
         for values, message in (
             ("nodes=0", "nodes"),
             ("node=3", "node"),
+            ("tables=null", "tables"),
             ("tls.secretname=a", "secretname"),
             ("storage.size=20GB", "size"),
             ("resources.limit.cpu=1", "limit"),

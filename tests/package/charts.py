@@ -1,4 +1,4 @@
-"""What the tests of the Helm chart share: its sample configurations, and chart 0.1, whose releases must upgrade."""
+"""What the tests of the Helm chart share: its sample configurations, and the chart of the last release."""
 
 import pathlib
 import subprocess
@@ -6,17 +6,17 @@ import sys
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "lib"))
 
+import last_release
 from apache_kafka import Unavailable
 from moldau_broker import ROOT
 
 CHART = ROOT / "packaging/helm/moldau"
 CONFIGURATIONS = {path.stem: path for path in sorted((ROOT / "tests/package/chart_values").glob("*.yaml"))}
-LAST_COMMIT_OF_0_1 = "b2099477"
 
 
 def former_chart(directory):
-    """Writes chart 0.1 into a new directory. Raises Unavailable."""
-    return export_commit(f"{LAST_COMMIT_OF_0_1}:packaging/helm/moldau", directory)
+    """Writes the chart of the last release into a new directory. Raises Unavailable."""
+    return export_commit(f"{last_release.COMMIT}:packaging/helm/moldau", directory)
 
 
 def export_commit(tree, directory):

@@ -189,16 +189,13 @@ class UpgradeTest(RunningRelease):
             former = former_chart(self.files / "former")
         except Unavailable as reason:
             self.skipTest(str(reason))
-        self.helm("install", "--set", r"tls.secretName=tls,config.moldau\.shards=1", chart=former)
+        self.helm("install", "--set", r"tls.secretName=tls,config.moldau\.shards=1", *QUICKLY, chart=former)
         self.wait_for_rollout()
-        client = "security.protocol=SSL\nssl.truststore.location=/etc/moldau/tls/ca.crt\n"
-        self.execute("tee", "/tmp/client", stdin=client)
-        flags = ("--bootstrap", f"{RELEASE}:9092", "--command-config", "/tmp/client")
-        self.moldau("topic", "create", "orders", "--partitions", "1", *flags)
-        self.moldau("produce", "orders", *flags, stdin=self.RECORDS)
+        self.moldau("topic", "create", "orders", "--partitions", "1")
+        self.moldau("produce", "orders", stdin=self.RECORDS)
         identities = self.identities()
 
-        self.helm("upgrade", "--reuse-values", *QUICKLY)
+        self.helm("upgrade", "--reuse-values", "--set", "podLabels.rollout=first")
         self.wait_for_rollout()
         self.assert_rolled_one_at_a_time()
         self.assertEqual(self.identities(), identities)

@@ -1,9 +1,9 @@
 {{/* Rejects combinations of values that values.schema.json cannot explain. */}}
 {{- define "moldau.checks" -}}
 {{- $nodes := int .Values.nodes }}
-{{- $external := .Values.external | default dict }}
+{{- $external := .Values.external }}
 {{- if $external.type }}
-  {{- if not (or (.Values.auth).secretName $external.allowWithoutLogin) }}
+  {{- if not (or .Values.auth.secretName $external.allowWithoutLogin) }}
     {{- fail "external.type opens the cluster to everyone who reaches it; set auth.secretName, or external.allowWithoutLogin=true" }}
   {{- else if and $external.host $external.hosts }}
     {{- fail "external.host and external.hosts are both set; remove one" }}
@@ -15,11 +15,11 @@
     {{- fail "Kubernetes applies external.sourceRanges only to a LoadBalancer; remove it, and limit the node ports by a firewall" }}
   {{- end }}
 {{- end }}
-{{- if and (.Values.rack).names (lt (len ((.Values.rack).names | default list)) $nodes) }}
+{{- if and .Values.rack.names (lt (len (.Values.rack.names | default list)) $nodes) }}
   {{- fail (printf "rack.names needs an entry for each of the %d brokers" $nodes) }}
 {{- end }}
 
-{{- if and (.Values.tiering).bucket (not (.Values.tiering).region) }}
+{{- if and .Values.tiering.bucket (not .Values.tiering.region) }}
   {{- fail "tiering.bucket needs tiering.region; most servers without regions take us-east-1" }}
 {{- end }}
 
@@ -31,18 +31,18 @@
   {{- $volumes = append $volumes .name }}
 {{- end }}
 
-{{- range (.Values.apply).users }}
-  {{- if not ($.Values.auth).secretName }}
+{{- range .Values.apply.users }}
+  {{- if not $.Values.auth.secretName }}
     {{- fail "apply.users needs auth.secretName" }}
   {{- else if has .name (list "admin" "node") }}
     {{- fail (printf "apply.users: '%s' is a super user with a password in auth.secretName; choose another name" .name) }}
   {{- end }}
 {{- end }}
-{{- if and (or (.Values.apply).schemas (.Values.apply).schemaCompatibility) (not (.Values.registry).enabled) }}
+{{- if and (or .Values.apply.schemas .Values.apply.schemaCompatibility) (not .Values.registry.enabled) }}
   {{- fail "apply.schemas needs registry.enabled=true" }}
 {{- end }}
 
-{{- if and (.Values.monitoring).podMonitor (.Values.auth).secretName }}
+{{- if and .Values.monitoring.podMonitor .Values.auth.secretName }}
   {{- with lookup "v1" "Secret" .Release.Namespace .Values.auth.secretName }}
     {{- if not (get (.data | default dict) "metrics-password") }}
       {{- fail (printf "monitoring.podMonitor needs a login; add the key metrics-password to the secret %s" .metadata.name) }}
@@ -87,13 +87,13 @@
     {{- $lacksNodes := not (contains (printf "%s://" (get $settings "inter.broker.listener.name") | upper) (upper .)) }}
     {{- /* A variable or an empty host differs from pod to pod. */}}
     {{- $isShared := and (ne $name "listeners") (gt (int $values.nodes) 1) (not (regexMatch "\\$|://:" .)) }}
-    {{- if or $lacksNodes $isShared ($values.external).type ($values.separateControllers).enabled }}
+    {{- if or $lacksNodes $isShared $values.external.type $values.separateControllers.enabled }}
       {{- fail (printf "config.%s replaces the listeners that the chart sets for each pod; remove it, and use `external` for clients outside" $name) }}
     {{- end }}
   {{- end }}
 {{- end }}
 
-{{- if ($values.auth).secretName }}
+{{- if $values.auth.secretName }}
   {{- range $name, $value := $settings }}
     {{- if and (regexMatch "^(listener\\.name\\.(clients|nodes|controller)\\.)?sasl\\.enabled\\.mechanisms$" $name) (not (contains "PLAIN" (toString $value))) }}
       {{- fail (printf "config.%s lacks PLAIN, by which admin and the nodes log in; add it, or remove the setting: users have SCRAM anyway" $name) }}

@@ -1,6 +1,6 @@
 {{/*
 `helm upgrade --reuse-values` takes the defaults from the release's former chart. So templates must work without the values
-that chart 0.1 lacked: they write (.Values.section).key and repeat the default.
+that the last release lacked: they write (.Values.section).key and repeat the default.
 */}}
 
 {{- define "moldau.labels" -}}
@@ -21,7 +21,7 @@ matchExpressions:
 {{- end }}
 
 {{- define "moldau.controllers" -}}
-{{ if (.Values.separateControllers).enabled }}{{ int .Values.controllers }}{{ else }}{{ min .Values.controllers .Values.nodes }}{{ end }}
+{{ if .Values.separateControllers.enabled }}{{ int .Values.controllers }}{{ else }}{{ min .Values.controllers .Values.nodes }}{{ end }}
 {{- end }}
 
 {{/*
@@ -47,7 +47,7 @@ brokers:
       size: {{ .size | default $.Values.storage.size | toJson }}
       className: {{ .className | default $.Values.storage.className | toJson }}
     {{- end }}
-{{- if (.Values.separateControllers).enabled }}
+{{- if .Values.separateControllers.enabled }}
 {{- $own := .Values.separateControllers }}
 controllers:
   isBroker: false
@@ -67,8 +67,8 @@ controllers:
   claims:
     - name: data
       path: /var/lib/moldau
-      size: {{ ($own.storage).size | default "5Gi" | toJson }}
-      className: {{ ($own.storage).className | default .Values.storage.className | toJson }}
+      size: {{ $own.storage.size | toJson }}
+      className: {{ $own.storage.className | default .Values.storage.className | toJson }}
 {{- end }}
 {{- end }}
 
@@ -82,22 +82,18 @@ controllers:
 
 {{/* The security protocol of a listener. Takes the root and `tls`, the name of its secret. */}}
 {{- define "moldau.protocol" -}}
-{{ if (.root.Values.auth).secretName }}SASL_{{ end }}{{ if .tls }}SSL{{ else }}PLAINTEXT{{ end }}
-{{- end }}
-
-{{- define "moldau.addressCacheSeconds" -}}
-{{ hasKey .Values "addressCacheSeconds" | ternary .Values.addressCacheSeconds 60 | int }}
+{{ if .root.Values.auth.secretName }}SASL_{{ end }}{{ if .tls }}SSL{{ else }}PLAINTEXT{{ end }}
 {{- end }}
 
 {{- define "moldau.externalPort" -}}
-{{ if eq .type "NodePort" }}{{ .nodePort | default 30095 | int }}{{ else }}{{ .port | default 9095 | int }}{{ end }}
+{{ if eq .type "NodePort" }}{{ .nodePort | int }}{{ else }}{{ .port | int }}{{ end }}
 {{- end }}
 
 {{/* The variables by which commands in a pod find the cluster and its registry. */}}
 {{- define "moldau.clientVariables" -}}
 - name: MOLDAU_COMMAND_CONFIG
   value: /run/moldau/client.properties
-{{- if (.Values.registry).enabled }}
+{{- if .Values.registry.enabled }}
 - name: MOLDAU_REGISTRY
   value: http{{ if .Values.tls.secretName }}s{{ end }}://{{ .Release.Name }}:8081
 {{- end }}
@@ -106,7 +102,7 @@ controllers:
 {{/* The fields that the pods of nodes and of the job share. */}}
 {{- define "moldau.podFields" -}}
 {{- $context := dict "runAsNonRoot" true "fsGroupChangePolicy" "OnRootMismatch" }}
-{{- $user := .Values.userId | default 999 }}
+{{- $user := .Values.userId }}
 {{- if not (kindIs "string" $user) }}
 {{- $context = merge $context (dict "runAsUser" $user "fsGroup" $user) }}
 {{- end -}}
@@ -151,7 +147,7 @@ spec:
           {{- include $job.script . | nindent 10 }}
       env:
         {{- include "moldau.clientVariables" . | nindent 8 }}
-      resources: {{ (.Values.apply).resources | default (dict "requests" (dict "cpu" "50m" "memory" "64Mi")) | toJson }}
+      resources: {{ .Values.apply.resources | default (dict "requests" (dict "cpu" "50m" "memory" "64Mi")) | toJson }}
       volumeMounts:
         - {name: run, mountPath: /run/moldau}
         - {name: files, mountPath: /etc/moldau, readOnly: true}
@@ -160,7 +156,7 @@ spec:
   {{- with .Values.tls.secretName }}
   {{- $sources = include "moldau.fileSource" (list "secret" . "ca.crt" "tls/ca.crt") | fromJson | append $sources }}
   {{- end }}
-  {{- with (.Values.auth).secretName }}
+  {{- with .Values.auth.secretName }}
   {{- $sources = include "moldau.fileSource" (list "secret" . "admin-password" "auth/admin-password") | fromJson | append $sources }}
   {{- end }}
   volumes:

@@ -4,8 +4,8 @@ Passwords go from the mounted secret to files in memory, and appear in no argume
 */}}
 {{- define "moldau.clientScript" -}}
 {{- /* Without TLS, commands send a login to the registry only if a setting asks for it. */}}
-{{- $registryLogin := and (.Values.auth).secretName (.Values.registry).enabled (not .Values.tls.secretName) }}
-{{- if (.Values.auth).secretName -}}
+{{- $registryLogin := and .Values.auth.secretName .Values.registry.enabled (not .Values.tls.secretName) }}
+{{- if .Values.auth.secretName -}}
 # Prints the first line of a password file.
 first_line() { sed -n '1{s/^\xef\xbb\xbf//;s/\r.*//;p}' "/etc/moldau/auth/$1"; }
 # Prints it escaped for JAAS.
@@ -24,7 +24,7 @@ printf '%s\n' "bootstrap.servers=$bootstrap" >/run/moldau/client.properties \
   {{- if .Values.tls.secretName }}
   ssl.truststore.type=PEM ssl.truststore.location=/etc/moldau/tls/ca.crt \
   {{- end }}
-  {{- if (.Values.auth).secretName }}
+  {{- if .Values.auth.secretName }}
   config.providers=dir config.providers.dir.class=org.apache.kafka.common.config.provider.DirectoryConfigProvider \
   sasl.mechanism=PLAIN 'sasl.jaas.config=${dir:/run/moldau:admin.jaas}' \
   {{- end }}
@@ -93,7 +93,7 @@ number=${POD_NAME##*-}
 host=$POD_NAME.{{ .pool.domain }}
 bootstrap={{ ternary "$host" .root.Release.Name .pool.isBroker }}:9092
 {{ include "moldau.clientScript" .root }}
-{{- if ($values.auth).secretName }}
+{{- if $values.auth.secretName }}
 node=$(password node-password)
 printf '%s username="node" password="%s" user_node="%s" user_admin="%s";' "$plain" "$node" "$node" "$admin" >/run/moldau/nodes.jaas
 printf '%s user_admin="%s";' "$plain" "$admin" >/run/moldau/clients.jaas
@@ -105,14 +105,14 @@ export KAFKA_PROCESS_ROLES=controller KAFKA_LISTENERS=CONTROLLER://:9093 KAFKA_A
 {{- else }}
 export KAFKA_PROCESS_ROLES=broker KAFKA_LISTENERS=CLIENTS://:9092,NODES://:9094
 export KAFKA_ADVERTISED_LISTENERS=CLIENTS://$host:9092,NODES://$host:9094
-{{- if not ($values.separateControllers).enabled }}
+{{- if not $values.separateControllers.enabled }}
 if [ "$number" -le "${voters##*,}" ]; then
   KAFKA_PROCESS_ROLES=broker,controller
   KAFKA_LISTENERS=$KAFKA_LISTENERS,CONTROLLER://:9093
   KAFKA_ADVERTISED_LISTENERS=$KAFKA_ADVERTISED_LISTENERS,CONTROLLER://$host:9093
 fi
 {{- end }}
-{{- if ($values.external).type }}
+{{- if $values.external.type }}
 {{- $external := $values.external }}
 {{- if $external.hosts }}
 outside=$(echo {{ join "," $external.hosts | squote }} | cut -d, -f$((number + 1)))
@@ -123,7 +123,7 @@ case $outside in *:*) outside="[$outside]" ;; esac
 KAFKA_LISTENERS=$KAFKA_LISTENERS,EXTERNAL://:9095
 KAFKA_ADVERTISED_LISTENERS=$KAFKA_ADVERTISED_LISTENERS,EXTERNAL://$outside:$(({{ include "moldau.externalPort" $external }}{{ if eq $external.type "NodePort" }} + 1 + number{{ end }}))
 {{- end }}
-{{- if ($values.rack).enabled }}
+{{- if $values.rack.enabled }}
 {{- with $values.rack.names }}
 RACK=$(echo {{ join "," . | squote }} | cut -d, -f$((number + 1)))
 {{- else }}
@@ -136,7 +136,7 @@ exec moldau-entrypoint
 {{- end }}
 
 {{- define "moldau.applyScript" -}}
-deadline=$(($(date +%s) + {{ .Values.apply.timeoutSeconds | default 240 | int }}))
+deadline=$(($(date +%s) + {{ .Values.apply.timeoutSeconds | int }}))
 while :; do
   brokers=$(moldau cluster api-versions 2>/dev/null | grep -c 'isFenced: false') || true
   moldau apply -f /etc/moldau/apply/cluster.yaml --execute{{ if .Values.apply.prune }} --prune{{ end }} && exit || status=$?

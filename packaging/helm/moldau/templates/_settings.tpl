@@ -1,7 +1,7 @@
 {{/* The chart's settings for the nodes of .pool, as YAML. */}}
 {{- define "moldau.defaultSettings" -}}
 {{- $values := .root.Values }}
-{{- $external := and .pool.isBroker ($values.external).type }}
+{{- $external := and .pool.isBroker $values.external.type }}
 {{- $externalTls := and $external $values.external.tlsSecretName }}
 {{- $protocols := printf "CLIENTS:%[1]s,NODES:%[1]s,CONTROLLER:%[1]s" (include "moldau.protocol" (dict "root" .root "tls" $values.tls.secretName)) }}
 {{- $replicas := min 3 $values.nodes }}
@@ -20,12 +20,12 @@ transaction.state.log.min.isr: {{ max 1 (sub $replicas 1) }}
 share.coordinator.state.topic.min.isr: {{ max 1 (sub $replicas 1) }}
 broker.heartbeat.interval.ms: 500
 broker.session.timeout.ms: 3000
-moldau.address.cache.ms: {{ include "moldau.addressCacheSeconds" .root | mul 1000 }}
-{{- if ($values.monitoring).kafkaNames }}
+moldau.address.cache.ms: {{ int $values.addressCacheSeconds | mul 1000 }}
+{{- if $values.monitoring.kafkaNames }}
 moldau.metrics.kafka.names: true
 {{- end }}
 
-{{- if or $values.tls.secretName $externalTls ($values.auth).secretName }}
+{{- if or $values.tls.secretName $externalTls $values.auth.secretName }}
 {{- if not (hasKey ($values.config | default dict) "listener.security.protocol.map") }}
 # Also on controllers, whose own listener admits only nodes.
 moldau.http.security: CLIENTS
@@ -51,7 +51,7 @@ listener.name.external.ssl.allow.dn.changes: true
 listener.name.external.ssl.allow.san.changes: true
 {{- end }}
 
-{{- if ($values.auth).secretName }}
+{{- if $values.auth.secretName }}
 authorizer.class.name: org.apache.kafka.metadata.authorizer.StandardAuthorizer
 super.users: User:node;User:admin
 sasl.enabled.mechanisms: PLAIN
@@ -68,7 +68,7 @@ listener.name.external.sasl.enabled.mechanisms: SCRAM-SHA-512,SCRAM-SHA-256
 {{- end }}
 {{- end }}
 
-{{- if ($values.tiering).bucket }}
+{{- if $values.tiering.bucket }}
 remote.log.storage.system.enable: true
 rsm.config.storage.backend.class: io.aiven.kafka.tieredstorage.storage.s3.S3Storage
 rsm.config.storage.s3.bucket.name: {{ quote $values.tiering.bucket }}
@@ -82,21 +82,21 @@ rsm.config.key.prefix: {{ quote . }}
 {{- end }}
 {{- end }}
 
-{{- if and .pool.isBroker ($values.tables).catalogUri }}
+{{- if and .pool.isBroker $values.tables.catalogUri }}
 moldau.tables.catalog.uri: {{ quote $values.tables.catalogUri }}
 {{- with $values.tables.warehouse }}
 moldau.tables.catalog.warehouse: {{ quote . }}
 {{- end }}
 {{- end }}
 
-{{- if and .pool.isBroker ($values.registry).enabled }}
+{{- if and .pool.isBroker $values.registry.enabled }}
 moldau.registry.listener: ":8081"
 moldau.registry.security: CLIENTS
 {{- end }}
-{{- if and .pool.isBroker ($values.console).enabled }}
+{{- if and .pool.isBroker $values.console.enabled }}
 moldau.console.listener: ":8080"
 moldau.console.security: CLIENTS
-moldau.console.read.only: {{ $values.console.readOnly | default false }}
+moldau.console.read.only: {{ $values.console.readOnly }}
 {{- end }}
 {{- end }}
 

@@ -1,4 +1,4 @@
-{{- $apply := .Values.apply | default dict }}
+{{- $apply := .Values.apply }}
 {{- $state := omit $apply "prune" "timeoutSeconds" "resources" }}
 {{- $users := list }}
 {{- $sources := include "moldau.fileSource" (list "configMap" (print .Release.Name "-apply") "cluster.yaml" "apply/cluster.yaml") | fromJson | list }}
@@ -9,7 +9,7 @@
 {{- end }}
 {{- if $state }}
 {{- $labels := include "moldau.jobLabels" . | fromJson }}
-{{- $timeout := $apply.timeoutSeconds | default 240 | int }}
+{{- $timeout := $apply.timeoutSeconds | int }}
 apiVersion: v1
 kind: ConfigMap
 metadata:

@@ -1,4 +1,4 @@
-{{- if (.Values.external).type }}
+{{- if .Values.external.type }}
 {{- $external := .Values.external }}
 {{- $port := include "moldau.externalPort" $external | int }}
 {{- range $at, $id := prepend (until (int .Values.nodes) | toStrings) "bootstrap" }}
@@ -13,7 +13,7 @@ metadata:
   {{- end }}
 spec:
   type: {{ $external.type }}
-  externalTrafficPolicy: {{ $external.trafficPolicy | default "Cluster" }}
+  externalTrafficPolicy: {{ $external.trafficPolicy }}
   # A broker that is not in sync still leads partitions and coordinates groups.
   publishNotReadyAddresses: true
   selector:

@@ -1,7 +1,7 @@
-{{- $monitoring := .Values.monitoring | default dict }}
+{{- $monitoring := .Values.monitoring }}
 {{- $labels := merge (include "moldau.labels" . | fromYaml) ($monitoring.labels | default dict) }}
 {{- if $monitoring.podMonitor }}
-{{- if (.Values.auth).secretName }}
+{{- if .Values.auth.secretName }}
 ---
 # The Prometheus operator reads a user's name only from a secret.
 apiVersion: v1
@@ -22,14 +22,14 @@ spec:
   podMetricsEndpoints:
     - port: http
       path: /metrics
-      interval: {{ $monitoring.interval | default "30s" }}
+      interval: {{ $monitoring.interval }}
       {{- with .Values.tls.secretName }}
       scheme: https
       tlsConfig:
         ca: {secret: {name: {{ quote . }}, key: ca.crt}}
         serverName: {{ quote $.Release.Name }}
       {{- end }}
-      {{- with (.Values.auth).secretName }}
+      {{- with .Values.auth.secretName }}
       basicAuth:
         username: {name: {{ $.Release.Name }}-metrics-user, key: username}
         password: {name: {{ quote . }}, key: metrics-password}

@@ -1,4 +1,4 @@
-{{- if (.Values.networkPolicy).enabled }}
+{{- if .Values.networkPolicy.enabled }}
 {{- $namespace := list (dict "podSelector" dict) }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -14,10 +14,10 @@ spec:
         - podSelector: {{- include "moldau.nodeSelection" (dict "root" .) | nindent 12 }}
     - ports:
         - port: 9092
-        {{- if (.Values.registry).enabled }}
+        {{- if .Values.registry.enabled }}
         - port: 8081
         {{- end }}
-        {{- if (.Values.console).enabled }}
+        {{- if .Values.console.enabled }}
         - port: 8080
         {{- end }}
       from:
@@ -28,7 +28,7 @@ spec:
         {{- end }}
     - ports: [{port: 9644}]
       from: {{ .Values.networkPolicy.monitoring | default $namespace | toJson }}
-    {{- if (.Values.external).type }}
+    {{- if .Values.external.type }}
     - ports: [{port: 9095}]
     {{- end }}
 {{- end }}

@@ -10,7 +10,7 @@ spec:
   selector: {{- include "moldau.labels" . | nindent 4 }}
   ports:
     - {name: clients, port: 9092}
-    {{- if (.Values.registry).enabled }}
+    {{- if .Values.registry.enabled }}
     # For the commands in pods, which must also work before any node is ready.
     - {name: registry, port: 8081}
     {{- end }}
@@ -37,7 +37,7 @@ spec:
     - {name: http, port: 9644}
 {{- end }}
 {{- range $name, $port := dict "registry" 8081 "console" 8080 }}
-{{- if (get $.Values $name | default dict).enabled }}
+{{- if (get $.Values $name).enabled }}
 ---
 apiVersion: v1
 kind: Service

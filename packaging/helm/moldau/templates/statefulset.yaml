@@ -2,9 +2,9 @@
 {{- range $pool := include "moldau.pools" . | fromYaml }}
 {{- with $ }}
 {{- $context := dict "root" . "pool" $pool }}
-{{- $external := and $pool.isBroker (.Values.external).type }}
-{{- $rackLabel := (.Values.rack).label | default "topology.kubernetes.io/zone" }}
-{{- $secrets := dict "tls" .Values.tls.secretName "auth" (.Values.auth).secretName "external-tls" (and $external .Values.external.tlsSecretName) }}
+{{- $external := and $pool.isBroker .Values.external.type }}
+{{- $rackLabel := .Values.rack.label }}
+{{- $secrets := dict "tls" .Values.tls.secretName "auth" .Values.auth.secretName "external-tls" (and $external .Values.external.tlsSecretName) }}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -41,7 +41,7 @@ spec:
                 labelSelector:
                   matchLabels: {{ toJson $pool.labels }}
       {{- end }}
-      {{- $zones := and (.Values.rack).enabled (list (dict "maxSkew" 1 "topologyKey" $rackLabel "whenUnsatisfiable" "DoNotSchedule")) }}
+      {{- $zones := and .Values.rack.enabled (list (dict "maxSkew" 1 "topologyKey" $rackLabel "whenUnsatisfiable" "DoNotSchedule")) }}
       {{- with .Values.topologySpreadConstraints | default $zones }}
       topologySpreadConstraints:
         {{- range . }}
@@ -49,7 +49,7 @@ spec:
         {{- end }}
       {{- end }}
       containers:
-        - name: {{ .Values.containerName | default "moldau" }}
+        - name: {{ .Values.containerName }}
           {{- include "moldau.containerFields" . | nindent 10 }}
           command:
             - sh
@@ -63,24 +63,24 @@ spec:
             - name: HOST_IP
               valueFrom: {fieldRef: {fieldPath: status.hostIP}}
             {{- end }}
-            {{- if and $pool.isBroker (.Values.rack).enabled }}
+            {{- if and $pool.isBroker .Values.rack.enabled }}
             - name: RACK
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['{{ $rackLabel }}']"}}
             {{- end }}
             - name: CLUSTER_ID
               value: {{ .Values.clusterId | default (printf "%sA" (printf "%s/%s" .Release.Namespace .Release.Name | sha256sum | trunc 21)) | quote }}
             {{- include "moldau.clientVariables" . | nindent 12 }}
-            {{- if and $pool.isBroker (.Values.tiering).secretName }}
+            {{- if and $pool.isBroker .Values.tiering.secretName }}
             {{- range list "AWS_ACCESS_KEY_ID" "AWS_SECRET_ACCESS_KEY" }}
             - name: {{ . }}
               valueFrom: {secretKeyRef: {name: {{ quote $context.root.Values.tiering.secretName }}, key: {{ . }}}}
             {{- end }}
             {{- end }}
-            {{- if and $pool.isBroker (.Values.tables).secretName }}
+            {{- if and $pool.isBroker .Values.tables.secretName }}
             - name: KAFKA_CFG_MOLDAU_TABLES_CATALOG_CREDENTIAL
               valueFrom: {secretKeyRef: {name: {{ quote .Values.tables.secretName }}, key: credential}}
             {{- end }}
-            {{- with (.Values.auth).secretName }}
+            {{- with .Values.auth.secretName }}
             - name: KAFKA_CFG_MOLDAU_METRICS_PASSWORD
               valueFrom: {secretKeyRef: {name: {{ quote . }}, key: metrics-password, optional: true}}
             {{- end }}
@@ -100,10 +100,10 @@ spec:
             {{- if $external }}
             - {name: external, containerPort: 9095}
             {{- end }}
-            {{- if and $pool.isBroker (.Values.registry).enabled }}
+            {{- if and $pool.isBroker .Values.registry.enabled }}
             - {name: registry, containerPort: 8081}
             {{- end }}
-            {{- if and $pool.isBroker (.Values.console).enabled }}
+            {{- if and $pool.isBroker .Values.console.enabled }}
             - {name: console, containerPort: 8080}
             {{- end }}
           # A pod with an empty volume may wait long for the first controller, and has no open port meanwhile.
@@ -121,7 +121,7 @@ spec:
             httpGet: {path: /syncz, port: http}
             {{- if gt (int $pool.replicas) 1 }}
             # A new pod has a new address, and the next pod's stop makes it a leader. Publishing the address takes a moment.
-            initialDelaySeconds: {{ include "moldau.addressCacheSeconds" . | add 5 }}
+            initialDelaySeconds: {{ int .Values.addressCacheSeconds | add 5 }}
             {{- end }}
             periodSeconds: 2
             timeoutSeconds: 2
