@@ -122,7 +122,7 @@ class NotesTest(unittest.TestCase):
 
     def test_notes_are_one_section_with_absolute_links(self):
         notes = self.print_notes("v0.5.0").stdout
-        self.assertEqual(re.findall(r"Upgrade from \S+", notes), ["Upgrade from 0.4"])
+        self.assertEqual(re.findall(r"(?m)^#+ .*", notes), ["### New"])
         self.assertIn("](https://example.com/moldau/blob/v0.5.0/docs/operating/runbook.md)", notes)
         self.assertNotRegex(notes, r"\]\((?!https://)")
 
