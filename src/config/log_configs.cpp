@@ -176,8 +176,8 @@ constexpr auto log_config_rows = std::to_array<ConfigDef>({
     {"moldau.remote.cache.bytes", long_integer, "268435456", at_least(1048576), medium, read_only, works,
      "Memory for records that are read from remote storage. It is used only while they are read."},
     {"moldau.remote.clone", boolean, nullptr, any, low, cluster_wide, works,
-     "A cluster that finds it is a clone of another sets this to true, and then writes and removes nothing in remote "
-     "storage. Set it to false to let the clone replace the original."},
+     "Set to true by a cluster that finds a backup from another copy of its disks. It then writes and removes nothing "
+     "in remote storage. Setting it to false begins a new generation of backups."},
     {"moldau.remote.delete.delay.ms", long_integer, "86400000", at_least(0), medium, cluster_wide, works,
      "How long the objects of deleted records stay in remote storage, so that they can be restored."},
     {"moldau.remote.instance.role", boolean, "false", any, low, read_only, works,

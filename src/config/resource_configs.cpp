@@ -100,13 +100,13 @@ constexpr auto topic_config_rows = std::to_array<ConfigDef>({
     {"moldau.protected", boolean, "false", any, medium, cluster_wide, works,
      "Whether the cluster refuses to delete or trim the topic, and to shorten its retention. True by default for "
      "_schemas and the brokers' own topics."},
+    {"moldau.remote.backup.generation", long_integer, nullptr, at_least(1), low, cluster_wide, works,
+     "Names the generation of the cluster's backups. Set by the cluster on __remote_log_metadata.", internal},
     {"moldau.remote.backup.records", boolean, "false", any, medium, cluster_wide, works,
      "Whether the backups in remote storage also hold the records that are not in remote segments, such as those of "
      "topics without tiered storage."},
     {"moldau.remote.backup.sequence", long_integer, nullptr, at_least(0), low, cluster_wide, works,
-     "Rises with each backup of new records, so that an old copy of the disks is recognised. Set by the cluster on "
-     "__remote_log_metadata.",
-     internal},
+     "The id of the cluster's last backup. Set by the cluster on __remote_log_metadata.", internal},
     {"moldau.schema.content.validation", boolean, "false", any, medium, cluster_wide, works,
      "Whether schema validation also checks that keys and values match their schemas, and not only their schema ids.",
      internal},

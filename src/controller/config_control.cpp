@@ -226,8 +226,7 @@ ApiError alter(const metadata::Image& image, const metadata::ConfigView& config,
     for (const auto& [key, value] : before) {
         // The tools that send this request know nothing of mirrors, rules, guards, backups, tables and the balancer.
         const bool stays = metadata::is_mirror_key(key) || metadata::is_cluster_state(key) ||
-                           key == metadata::protected_key || key == metadata::backup_owner_key ||
-                           key == metadata::backup_sequence_key || key == "moldau.remote.backup.records" ||
+                           key == metadata::protected_key || key.starts_with("moldau.remote.backup.") ||
                            key.starts_with("moldau.table.") || key.starts_with("moldau.balance.");
         if (!after.contains(key) && !stays) made.push_back({config_record(resource, key, std::nullopt), 0});
     }

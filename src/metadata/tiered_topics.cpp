@@ -35,6 +35,15 @@ std::int64_t backup_sequence(const Image& image) {
     return value == nullptr ? 0 : parse_integer(*value);
 }
 
+std::int64_t backup_generation(const Image& image) {
+    const std::string* value = image.find_config(catalogue_resource(), backup_generation_key);
+    return value == nullptr ? 0 : parse_integer(*value);
+}
+
+const std::string* find_lockout(const Image& image) {
+    return image.find_config({ResourceType::broker, ""}, clone_key);
+}
+
 bool have_settings_changed(const Image& before, const Image& after) {
     const auto without_catalogue = [](const Image& image) {
         auto configs = image.configs;

@@ -16,20 +16,26 @@ inline constexpr std::string_view remote_storage_key = "remote.log.storage.syste
 /// A node with a store announces it in its registration. It is never finalised.
 inline constexpr std::string_view tiering_feature = "moldau.tiering";
 
-/// A setting of the cluster. `true`: another cluster writes backups under the same owner, so this one leaves the store
-/// alone. `false`: that cluster is gone, and this one takes its place.
+/// A setting of the cluster, which is locked out of the store while it is set. `true`: the store has a backup that
+/// another copy of the cluster has written. `false`: the operator asks for a new generation.
 inline constexpr std::string_view clone_key = "moldau.remote.clone";
 /// A setting of the cluster, with the owner of its backups once it has written one. From then on, a store without these
 /// backups is the wrong store.
 inline constexpr std::string_view backup_owner_key = "moldau.remote.backup.owner";
-/// A setting of `__remote_log_metadata`. It is raised before each backup that has other topics, records, schemas or
-/// settings than the last one, so a copy of the disks that lacks any of them has a lower value than that backup.
+/// A setting of `__remote_log_metadata`: the id of the cluster's last backup, recorded before that backup is written.
+/// It never falls.
 inline constexpr std::string_view backup_sequence_key = "moldau.remote.backup.sequence";
+/// A setting of `__remote_log_metadata`: a random number for the generation of the backups. Absent in the first one.
+inline constexpr std::string_view backup_generation_key = "moldau.remote.backup.generation";
 /// Of the requests of the backups' writer.
 inline constexpr std::string_view backup_client_id = "moldau-backup";
 
-/// Returns 0 before the first such backup.
+/// Returns 0 before the first backup.
 std::int64_t backup_sequence(const Image& image);
+/// Returns 0 for the first generation.
+std::int64_t backup_generation(const Image& image);
+/// Returns the value of `clone_key`; null unless the cluster is locked out of the store.
+const std::string* find_lockout(const Image& image);
 /// Returns whether the images differ in any setting but those of `__remote_log_metadata`.
 bool have_settings_changed(const Image& before, const Image& after);
 /// Returns whether the cluster has written a backup as `owner`.

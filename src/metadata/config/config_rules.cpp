@@ -99,6 +99,9 @@ void check_catalogue(const ConfigView& before, const ConfigView& after, const st
     if (reached && (!sequence || parse_integer(*sequence) < parse_integer(*reached)))
         errors.push_back(
             fmt::format("{} has reached {}, and must not fall or be deleted", backup_sequence_key, *reached));
+    if (before.topic_value(topic, backup_generation_key) && !after.topic_value(topic, backup_generation_key))
+        errors.push_back(fmt::format("{} must not be deleted, because the first generation belongs to another cluster",
+                                     backup_generation_key));
 }
 
 void check_tiering(const ConfigView& before, const ConfigView& view, const std::string& topic, Errors& errors) {
