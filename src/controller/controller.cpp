@@ -98,7 +98,7 @@ Result<> Controller::replay(const protocol::MetadataRecord& record, Offset offse
 Steps Controller::decide(const protocol::CreateTopicsRequest& request, protocol::CreateTopicsResponse& response,
                          Context context) {
     const Frozen state(*this);
-    // GCC 16 miscompiles the default member initializer of a temporary in a co_yield.
+    // Named, because GCC 16 miscompiles `defaults` in a temporary: its initializer makes a span of another member.
     const TopicControl topics{state.image, state.config, context};
     co_yield topics.create(request, response);
 }
