@@ -56,7 +56,9 @@ class InternalsTest(unittest.TestCase):
             set(re.findall(r"(?m)^\| (\d+) \| `(\w+)`", page)), set(re.findall(r"api (\d{5}) (\w+)", code))
         )
         features = set(re.findall(r'(?:_feature|table_place_prefix) = "(moldau\.[\w.]+)"', code))
-        self.assertEqual(set(re.findall(r"(?m)^\| `(moldau\.[\w.]+)`", page)), features)
+        features |= set(re.findall(r'"(moldau\.[\w.]+)"', (ROOT / "src/node/lifecycle/registrations.cpp").read_text()))
+        first_cells = " ".join(re.findall(r"(?m)^\| (`moldau\.[^|]+)", page))
+        self.assertEqual(set(re.findall(r"`([^`]+)`", first_cells)), features)
         fields = set(re.findall(r"(?m)^ +(\w+) .* tag \d{5}\b", code))
         self.assertEqual((len(fields), fields - names_in(page)), (3, set()))
 
