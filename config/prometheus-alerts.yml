@@ -316,6 +316,13 @@ groups:
           summary: "The backup to remote storage has failed for {{ $value | humanizeDuration }}"
           runbook_url: docs/operating/runbook.md#a-backup-fails-or-a-restore-is-unfinished
 
+      - alert: MoldauRemoteLockedOut
+        expr: moldau_remote_locked_out > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} writes nothing to remote storage, because a copy of the cluster's disks has written a later backup"
+          runbook_url: docs/operating/runbook.md#the-cluster-is-locked-out-of-its-store
+
       - alert: MoldauBalancerBlocked
         expr: moldau_balancer_state{state="blocked"} > 0
         for: 15m

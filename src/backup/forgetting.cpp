@@ -45,11 +45,13 @@ bool has_all_of(const StoredTopic& copy, const StoredTopic& original) {
     });
 }
 
-/// Returns whether the topic has other records at the same offsets in one of two backups of its cluster.
+/// Returns whether two backups may have other records of the topic at the same offsets.
 bool has_gone_back(const StoredTopic& earlier, const StoredTopic& later) {
-    return std::ranges::any_of(later.ranges, [&earlier](const auto& each) {
+    return std::ranges::any_of(later.ranges, [&](const auto& each) {
         const auto range = earlier.ranges.find(each.first);
-        if (range == earlier.ranges.end() || range->second.truncations == each.second.truncations) return false;
+        if (range == earlier.ranges.end()) return false;
+        if (earlier.backup.owner == later.backup.owner && range->second.truncations == each.second.truncations)
+            return false;
         const std::optional<LastBatch>& last = each.second.last_batch;
         return !last || last->end != each.second.end || last != range->second.last_batch;
     });
@@ -65,10 +67,9 @@ bool has_all_schemas(const Schemas& copy, const Schemas& original) {
 
 class ForgettingPlanner {
  public:
-    ForgettingPlanner(const Store& store, TopicId owner, std::set<TopicId> live_topics)
-        : store_(store), owner_(owner), kept_(std::move(live_topics)) {}
+    ForgettingPlanner(const Store& store, TopicId owner) : store_(store), owner_(owner) {}
 
-    Result<Forgetting> run() {
+    Result<Forgetting> run(TopicId live_owner, const std::set<TopicId>& live_topics) {
         MOLDAU_TRY(segments, list_segments(store_));
         MOLDAU_TRY(names, list_backups(store_));
         plan_.newest = {owner_, no_timestamp};
@@ -77,7 +78,8 @@ class ForgettingPlanner {
             if (name->owner == owner_) MOLDAU_CHECK(read_own(*name));
             if (name->owner != owner_ && is_newest) MOLDAU_CHECK(read_other(*name, segments));
         }
-        add_segments(segments);
+        (listed_generations_.contains(live_owner) ? shared_ : kept_).insert(live_topics.begin(), live_topics.end());
+        MOLDAU_CHECK(add_segments(segments));
         add_deleted_topics();
         MOLDAU_CHECK(add_own_objects());
         if (plan_.record_keys.empty() && plan_.backup_keys.empty())
@@ -103,6 +105,7 @@ class ForgettingPlanner {
         for (const auto& [id, topic] : topics) deleted_.erase(id);
         own_ = std::move(topics);
         deletions_ = backup->deletions;
+        catalogue_ = backup->catalogue.value_or(Backup::Partitions());
         plan_.lost_records.clear();
         const auto registry = backup->topics.find(std::string(metadata::registry_topic));
         if (registry != backup->topics.end()) last_with_registry_[registry->second.id] = name.time;
@@ -120,17 +123,31 @@ class ForgettingPlanner {
     // A cluster whose `__remote_log_metadata` was deleted goes on with the same topics under another owner.
     Result<> read_other(const BackupName& name, const StoredSegments& segments) {
         MOLDAU_TRY(backup, read_backup(store_, name));
-        for (const auto& [topic_name, topic] : backup.topics) kept_.insert(topic.id);
-        for (const auto& [id, deletion] : backup.deletions) kept_.insert(id);
+        const bool is_listed = are_generations(owner_, name.owner) && backup.is_complete() && backup.catalogue &&
+                               !backup.catalogue->empty();
+        if (is_listed) {
+            MOLDAU_TRY(ids, read_segment_list(store_, name.owner, *backup.catalogue, *backup.catalogue));
+            needed_.merge(ids);
+            listed_generations_.insert(name.owner);
+        }
+        std::set<TopicId>& topics = is_listed ? shared_ : kept_;
+        for (const auto& [topic_name, topic] : backup.topics) topics.insert(topic.id);
+        for (const auto& [id, deletion] : backup.deletions) topics.insert(id);
         MOLDAU_TRY(objects, list_own_objects(store_, name.owner));
         if (find_expired(backup, objects.packs, segments).empty()) others_.merge(list_stored_topics(name, backup));
         other_schemas_.push_back(std::move(backup.schemas));
         return {};
     }
 
-    void add_segments(const StoredSegments& segments) {
+    Result<> add_segments(const StoredSegments& segments) {
+        // After an interrupted run the packs may be gone.
+        const Result<std::set<Uuid>> named = read_segment_list(store_, owner_, catalogue_, catalogue_);
+        if (!named && !is_of_one_object(named.error())) return std::unexpected(named.error());
         for (const auto& [name, objects] : segments) {
-            if (!plan_.topics.contains(name.topic_id) || kept_.contains(name.topic_id)) continue;
+            if (!plan_.topics.contains(name.topic_id) || kept_.contains(name.topic_id) || needed_.contains(name.id))
+                continue;
+            // Another generation may have copied it after its newest backup.
+            if (shared_.contains(name.topic_id) && !(named && named->contains(name.id))) continue;
             ++plan_.topics.at(name.topic_id).segments;
             plan_.size_bytes += objects.total_bytes();
             for (const tiering::ObjectKind kind : tiering::object_kinds)
@@ -142,6 +159,7 @@ class ForgettingPlanner {
                 range.end = std::max(range.end, first.end);
             }
         }
+        return {};
     }
 
     /// Until its delay has passed, a deleted topic can be restored like any other.
@@ -219,8 +237,9 @@ class ForgettingPlanner {
             Forgetting::Topic& entry = plan_.topics.at(id);
             entry.has_records = !topic.ranges.empty();
             std::vector<const StoredTopic*> related;
-            if (others_.contains(id)) related.push_back(&others_.at(id));
-            if (others_.contains(topic.source_id) && has_only_restored_records(topic))
+            if (others_.contains(id) && !has_gone_back(others_.at(id), topic)) related.push_back(&others_.at(id));
+            if (others_.contains(topic.source_id) && has_only_restored_records(topic) &&
+                !has_gone_back(others_.at(topic.source_id), *find_source(topic)))
                 related.push_back(&others_.at(topic.source_id));
             for (auto [each, end] = by_source.equal_range(id); each != end; ++each)
                 if (has_restored_all(*each->second, topic)) related.push_back(each->second);
@@ -241,7 +260,11 @@ class ForgettingPlanner {
 
     const Store& store_;
     const TopicId owner_;
-    std::set<TopicId> kept_;
+    Backup::Partitions catalogue_;          ///< of the newest backup
+    std::set<TopicId> kept_;                ///< all their segments stay
+    std::set<TopicId> listed_generations_;  ///< the cluster's others, if their newest backups name all their segments
+    std::set<TopicId> shared_;              ///< the topics of those generations
+    std::set<Uuid> needed_;                 ///< their segments
     std::map<TopicId, StoredTopic> own_;
     std::map<TopicId, StoredTopic> deleted_;  ///< as the last backup with each has it
     std::map<TopicId, Deletion> deletions_;   ///< of the newest backup
@@ -256,8 +279,9 @@ class ForgettingPlanner {
 
 }  // namespace
 
-Result<Forgetting> plan_forgetting(const Store& store, TopicId owner, std::set<TopicId> live_topics) {
-    return ForgettingPlanner(store, owner, std::move(live_topics)).run();
+Result<Forgetting> plan_forgetting(const Store& store, TopicId owner, TopicId live_owner,
+                                   const std::set<TopicId>& live_topics) {
+    return ForgettingPlanner(store, owner).run(live_owner, live_topics);
 }
 
 Result<> forget(const Store& store, const Forgetting& plan) {

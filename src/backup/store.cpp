@@ -4,6 +4,7 @@
 
 #include <moldau/backup/store.h>
 #include <moldau/base/crc32c.h>
+#include <moldau/client/records_reader.h>
 #include <moldau/metadata/tiered_topics.h>
 #include <moldau/storage/stored_batch.h>
 
@@ -163,6 +164,30 @@ Result<Bytes> read_extent(const Store& store, TopicId owner, const Extent& exten
     if (bytes.size() != extent.size_bytes || crc32c(bytes) != extent.crc)
         return fail(Errc::corrupt, fmt::format("the object '{}' is damaged at position {}", key, extent.position));
     return bytes;
+}
+
+Result<std::set<Uuid>> read_segment_list(const Store& store, TopicId owner, const Backup::Partitions& catalogue,
+                                         const Backup::Partitions& until) {
+    const std::vector<std::pair<std::int32_t, PartitionBackup>> partitions(until.begin(), until.end());
+    std::vector<std::set<Uuid>> lists(partitions.size());
+    MOLDAU_CHECK(store.for_each(partitions.size(), [&](std::size_t position) -> Result<> {
+        const std::int32_t index = partitions[position].first;
+        const Offset end = partitions[position].second.end();
+        const auto add = [&](Offset offset, Timestamp /*time*/, const protocol::RecordView& record) {
+            const std::optional<Uuid> id = tiering::finished_segment(record.value.value_or(ByteView()));
+            if (id && offset < end) lists[position].insert(*id);
+            return true;
+        };
+        if (!catalogue.contains(index)) return {};
+        for (const Extent& extent : catalogue.at(index).extents) {
+            MOLDAU_TRY(batches, read_extent(store, owner, extent));
+            MOLDAU_CHECK(client::RecordsReader().read(batches, extent.start, {}, add));
+        }
+        return {};
+    }));
+    std::set<Uuid> ids;
+    for (std::set<Uuid>& list : lists) ids.merge(list);
+    return ids;
 }
 
 }  // namespace moldau::backup

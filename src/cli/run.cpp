@@ -41,6 +41,7 @@ CommandTask start_command(const Context& context, const Asked& asked) {
 }
 
 CommandTask run_command(const Context& context, const RemoteCommand& asked) {
+    if (asked.verb == RemoteCommand::Verb::new_generation) return remote_new_generation(context, asked);
     if (asked.verb == RemoteCommand::Verb::forget) return remote_forget(context, asked);
     return asked.verb == RemoteCommand::Verb::restore ? remote_restore(context, asked) : remote_orphans(context, asked);
 }

@@ -43,7 +43,7 @@ std::string backup_failure_metric(runtime::Duration failing_for) {
 
 std::string remote_metrics(const LogReports& logs, const BucketTraffic& traffic, std::size_t cache_bytes,
                            std::uint64_t deleted_bytes, runtime::Duration backup_failing_for,
-                           const backup::RoundReport& backup) {
+                           const backup::RoundReport& backup, bool is_locked_out) {
     using enum metrics::Type;
     std::string out;
     const std::map<std::string, TopicTotals> topics = totals_by_topic(logs);
@@ -74,6 +74,10 @@ std::string remote_metrics(const LogReports& logs, const BucketTraffic& traffic,
     single("moldau_remote_cache_bytes", gauge, "Memory that holds downloaded records and indexes.", cache_bytes);
     single("moldau_remote_pending_removal_bytes", gauge,
            "Bytes of deleted segments that this broker has yet to remove from remote storage.", deleted_bytes);
+    single(
+        "moldau_remote_locked_out", gauge,
+        "1 if the cluster changes nothing in remote storage, because another copy of its disks has written a backup.",
+        is_locked_out ? 1U : 0U);
     out += backup_failure_metric(backup_failing_for);
     single("moldau_remote_backup_lagging_partitions", gauge,
            "Partitions whose newest records this broker's last backup lacks.", backup.lagging_partitions);

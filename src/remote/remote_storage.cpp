@@ -142,7 +142,7 @@ class BrokerStorage final : public background::Service, public node::RemotePort 
                                           store_check_->on_loading();
                                           on_catalogue();
                                       }});
-        bucket_.leave_to_other_cluster(is_clone());
+        bucket_.set_locked_out(is_locked_out());
         store_check_.emplace(first_, node_, *feed_, bucket_, read_settings().task_interval);
         sweeper_.emplace(first_, *feed_, read_settings().task_interval);
         remover_.emplace(first_, *feed_, *store_check_, bucket_, read_settings().task_interval,
@@ -206,7 +206,7 @@ class BrokerStorage final : public background::Service, public node::RemotePort 
         const std::size_t cache_bytes = co_await collect(reports);
         co_return remote_metrics(reports, bucket_.traffic(), cache_bytes, remover_ ? remover_->pending_bytes() : 0,
                                  backups_ ? backups_->failing_for() : runtime::Duration(),
-                                 backups_ ? backups_->last_round() : backup::RoundReport());
+                                 backups_ ? backups_->last_round() : backup::RoundReport(), bucket_.is_locked_out());
     }
 
  private:
@@ -224,6 +224,7 @@ class BrokerStorage final : public background::Service, public node::RemotePort 
         co_await collect(reports);
         Response response;
         response.store_problem = protocol::error_text(bucket_.options().store.problem());
+        response.is_locked_out = bucket_.is_locked_out();
         if (backups_) {
             response.backup_failing_ms = backups_->failing_for() / unit;
             response.backup_problem = protocol::error_text(backups_->problem());
@@ -252,7 +253,7 @@ class BrokerStorage final : public background::Service, public node::RemotePort 
     std::string setting(std::string_view key) const {
         return node_.config(*node_.view(first_).image).broker_value(key).value_or("");
     }
-    bool is_clone() const { return metadata::parse_boolean(setting(metadata::clone_key)); }
+    bool is_locked_out() const { return metadata::find_lockout(*node_.view(first_).image) != nullptr; }
     std::int64_t number(std::string_view key) const { return metadata::parse_integer(setting(key)); }
 
     TierSettings read_settings() const {
@@ -290,7 +291,7 @@ class BrokerStorage final : public background::Service, public node::RemotePort 
                 backups_->on_topics_changed();
             bucket_.traffic().uploads.set_rate(number("remote.log.manager.copy.max.bytes.per.second"));
             bucket_.traffic().downloads.set_rate(number("remote.log.manager.fetch.max.bytes.per.second"));
-            bucket_.leave_to_other_cluster(is_clone());
+            bucket_.set_locked_out(is_locked_out());
             remover_->set_delay(number(delete_delay_key));
             recorded_topics_ = feed_->recorded_topics().size();
             const auto [replicas, has_tiered] = co_await list_replicas();

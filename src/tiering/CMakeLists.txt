@@ -1,4 +1,4 @@
 moldau_module(tiering
   USES moldau::protocol moldau::storage
-  COLD "catalogue|copier|manifest|object_names"
+  COLD "catalogue|manifest|object_names"
   ALL_CHECKS)

@@ -173,7 +173,6 @@ Result<std::optional<PartitionKey>> Catalogue::add(RemoteSegment segment, std::o
     MOLDAU_CHECK(take_location(segment, custom_metadata));
     const auto added = std::make_shared<const RemoteSegment>(std::move(segment));
     segments_.emplace(added->name.id, added);
-    copiers_.add(added->name.id);
     std::deque<SegmentPtr>& segments = partitions_[added->partition()].segments;
     segments.insert(place_of(segments, added->name), added);
     return added->partition();
@@ -186,9 +185,6 @@ Result<std::optional<PartitionKey>> Catalogue::change(Uuid id, SegmentState stat
     if (state == SegmentState::delete_finished) {
         deletions_.remove(found->second);
         segments_.erase(found);
-        const auto sibling = segments_.lower_bound(first_id_of_copier(id));
-        if (sibling == segments_.end() || first_id_of_copier(sibling->first) != first_id_of_copier(id))
-            copiers_.remove(id);
         return std::nullopt;
     }
     const auto changed = std::make_shared<RemoteSegment>(*found->second);
@@ -208,6 +204,16 @@ Result<std::optional<PartitionKey>> Catalogue::change(Uuid id, SegmentState stat
     }
     found->second = changed;
     return changed->partition();
+}
+
+std::optional<Uuid> finished_segment(ByteView value) {
+    protocol::Reader reader(value);
+    if (reader.uvarint() != frame_version || reader.uvarint() != Updated::record_key || reader.uvarint() != 0)
+        return std::nullopt;
+    const Result<Updated> record = decode_record<Updated>(reader);
+    if (!record || record->remote_log_segment_state != std::to_underlying(SegmentState::copy_finished))
+        return std::nullopt;
+    return record->remote_log_segment_id.id;
 }
 
 Bytes encode_change(const RemoteSegment& segment, SegmentState state, NodeId broker, Timestamp now) {

@@ -54,6 +54,7 @@ HEALTHY = {
     "moldau_remote_backlog_bytes": "1000000000x30",
     "moldau_remote_gaps": "0x30",
     "moldau_remote_backup_failing_seconds": "0x30",
+    "moldau_remote_locked_out": "0x30",
 }
 CAUSES = {
     "MoldauDown": {"up": "0x30"},
@@ -93,6 +94,7 @@ CAUSES = {
     "MoldauRemoteBacklogGrows": {"moldau_remote_backlog_bytes": "0+1000000000x30"},
     "MoldauRemoteGap": {"moldau_remote_gaps": "1x30"},
     "MoldauRemoteBackupFails": {"moldau_remote_backup_failing_seconds": "0+60x30"},
+    "MoldauRemoteLockedOut": {"moldau_remote_locked_out": "1x30"},
     "MoldauBalancerBlocked": {"moldau_balancer_state": "1x30"},
     "MoldauTableDoesNotAdvance": {"moldau_table_state": "1x30"},
     "MoldauTableGetsBadRecords": {"moldau_table_bad_records": "0x20 1x9"},

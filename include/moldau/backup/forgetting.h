@@ -31,9 +31,11 @@ struct Forgetting {
     std::vector<std::string> backup_keys{};
 };
 
-/// `live_topics`: their segments stay, like those of every topic that another cluster's newest backup names. Errors:
-/// not_found if the store has nothing of that owner.
-Result<Forgetting> plan_forgetting(const Store& store, TopicId owner, std::set<TopicId> live_topics);
+/// `live_owner` and `live_topics` are those of a running cluster. The segments of its topics stay, like those of every
+/// topic that another cluster's newest backup names, unless only the forgotten generation of that cluster names them.
+/// Errors: not_found if the store has nothing of `owner`.
+Result<Forgetting> plan_forgetting(const Store& store, TopicId owner, TopicId live_owner,
+                                   const std::set<TopicId>& live_topics);
 /// May be repeated with a new plan.
 Result<> forget(const Store& store, const Forgetting& plan);
 

@@ -12,9 +12,9 @@
 
 #include <moldau/backup/names.h>
 #include <moldau/base/result.h>
+#include <moldau/metadata/topic_name.h>
 #include <moldau/registry/merge.h>
 #include <moldau/storage/leader_epoch_cache.h>
-#include <moldau/tiering/copier.h>
 
 namespace moldau::backup {
 
@@ -77,38 +77,33 @@ struct LostRecords {
 
 using PackSizes = std::map<PackName, std::uint64_t>;
 
-/// The process that has written a backup, as its cluster's metadata had it. Copies of a cluster's disks share the
-/// owner, but not the later registrations.
+/// The process that has written a backup. Only a broker of Moldau 0.6 reads the first three members.
 struct WriterStamp {
     NodeId broker = no_node;
     Uuid incarnation{};
     Offset metadata_offset{0};
-    std::string address{};  ///< host:port
-    // Of two living histories, the one with the later times is the clone.
-    Timestamp moved_at{0};        ///< when the cluster has last found a backup that was not written at its addresses
-    Timestamp started_at{0};      ///< when this writer has begun
+    std::string address{};        ///< host:port
     std::int64_t renewal_ms = 0;  ///< it writes the next backup within this time, also if nothing changes; 0: unknown
-    std::int64_t sequence = 0;    ///< its cluster's metadata::backup_sequence has reached this; 0: unknown
+    std::int64_t sequence = 0;    ///< the backup's id, as in metadata::backup_sequence; 0: none
     bool operator==(const WriterStamp&) const = default;
 };
 
-/// The remote segments that belong to the cluster.
-struct OwnCopies {
-    tiering::Copiers copiers{};
-    bool is_complete = true;  ///< false if the writer's catalogue or metadata may have lacked some
-    bool operator==(const OwnCopies&) const = default;
+/// Up to Moldau 0.6, a cluster went on under the same owner after its disks were put back. This is read, not written.
+struct ReplacedHistory {
+    Timestamp until = no_timestamp;        ///< earlier backups are of a replaced history
+    std::map<Uuid, Timestamp> segments{};  ///< those that replaced histories have copied, with their own `until`
+    bool operator==(const ReplacedHistory&) const = default;
 };
 
 struct Backup {
     using Offsets = std::map<std::int32_t, Offset>;  ///< by partition
+    using Partitions = std::map<std::int32_t, PartitionBackup>;
     struct Topic {
         TopicId id;
-        bool holds_records = false;                            ///< moldau.remote.backup.records
-        std::map<std::int32_t, PartitionBackup> partitions{};  ///< none if the store has no records of it
-        /// Those in the store that another history of the cluster has copied, with the `forked_at` of that history.
-        std::map<Uuid, Timestamp> foreign_segments{};
-        std::string origin{};  ///< of a restored topic: its backup
-        TopicId source_id{};   ///< likewise: its id there
+        bool holds_records = false;  ///< moldau.remote.backup.records
+        Partitions partitions{};     ///< none if the store has no records of it
+        std::string origin{};        ///< of a restored topic: its backup
+        TopicId source_id{};         ///< likewise: its id there
         bool operator==(const Topic&) const = default;
     };
     struct Group {
@@ -132,13 +127,21 @@ struct Backup {
     std::vector<std::string> left_out{};              ///< names the first entries that were too large
     std::int64_t left_out_count = 0;
     std::optional<WriterStamp> writer{};
-    Timestamp forked_at = no_timestamp;     ///< earlier backups are of another history, whose disks were replaced
-    std::optional<OwnCopies> own_copies{};  ///< `nullopt` in the backups of Moldau 0.5
-    std::set<Uuid> clone_writers{};  ///< the incarnations of the clones that have written backups under this owner
+    /// `__remote_log_metadata`, whose records name the backup's remote segments. Empty if no topic has been tiered.
+    /// `nullopt`: the backup has no such list, and a restore considers all segments in the store.
+    std::optional<Partitions> catalogue{};
+    ReplacedHistory replaced{};
     std::set<LostRecords> lost_records{};
     /// The values of metadata::effective_topic_keys for a topic that sets none. Empty in the backups of Moldau 0.6.
     std::map<std::string, std::string> topic_defaults{};
 
+    /// Calls `visit` with the topic's name, the index and the partition, also for those of the catalogue.
+    void for_each_partition(this auto& self, const auto& visit) {
+        for (auto& [name, topic] : self.topics)
+            for (auto& [index, partition] : topic.partitions) visit(name, index, partition);
+        if (self.catalogue)
+            for (auto& [index, partition] : *self.catalogue) visit(metadata::remote_metadata_topic, index, partition);
+    }
     /// Returns "orders-0" and so on.
     std::vector<std::string> lagging_partitions() const;
     bool is_complete() const { return defects.empty() && unfinished.empty() && lagging_partitions().empty(); }

@@ -15,8 +15,13 @@ inline constexpr std::string_view own_objects_folder = "moldau/";
 /// The setting in which a restored topic has the BackupName::text() of its backup.
 inline constexpr std::string_view origin_key = "moldau.mirror.source.backup";
 
-/// `owner`: the id of the cluster's `__remote_log_metadata`, because clusters may share their own ids.
+/// Returns the id under which one generation of a cluster stores its backups. `catalogue`: the id of
+/// `__remote_log_metadata`, because clusters may share their own ids. `generation`: metadata::backup_generation().
+TopicId owner_of(TopicId catalogue, std::int64_t generation);
 std::string owner_folder(TopicId owner);
+/// Returns the part of owner_folder() that all generations of a cluster share.
+std::string generations_prefix(TopicId owner);
+bool are_generations(TopicId owner, TopicId other);
 
 struct BackupName {
     TopicId owner;

@@ -12,7 +12,6 @@
 
 #include <moldau/backup/restoration.h>
 #include <moldau/backup/store.h>
-#include <moldau/backup/unknown_copies.h>
 #include <moldau/client/session.h>
 #include <moldau/declared/state.h>
 #include <moldau/runtime/disk.h>
@@ -32,7 +31,6 @@ struct RestoreOptions {
     std::map<std::string, std::string> settings{};  ///< replace those of the restored topics
     GapRule gap_rule = GapRule::stop_before_first;
     bool accepts_loss = false;
-    bool accepts_unconfirmed = false;                   ///< takes UnknownCopies::unconfirmed, because no clone has run
     runtime::Duration wait = std::chrono::minutes(10);  ///< for the replicas, in each step
     bool checks_extents = false;                        ///< the plan reads them, and takes only their intact batches
 
@@ -86,9 +84,9 @@ struct RestorePlan {
     std::map<std::string, RestoredTopic> topics{};  ///< by their new names
     StoredSegments stored{};                        ///< all in the store
     bool is_own_backup = false;                     ///< of the cluster that is restored into
-    Timestamp forked_at = no_timestamp;             ///< of its owner's newest backup
-    std::map<Uuid, Timestamp> foreign_segments{};   ///< likewise
-    std::optional<KnownCopies> known_copies{};      ///< of both backups; `nullopt` if the chosen one lists none
+    /// The ids of the segments that the backup names; `nullopt` if it has no list, so that all are considered.
+    std::optional<std::set<Uuid>> named_segments{};
+    ReplacedHistory replaced{};  ///< by that backup and its owner's newest one
     std::vector<registry::MergedId> schemas{};
     bool has_met_damage = false;  ///< of the execution; a plan with `checks_extents` names what is lost
     std::vector<Omission> omissions{};
@@ -102,6 +100,10 @@ struct RestorePlan {
 
 /// Returns the steps that bring the plan's missing objects back from the versions of a bucket.
 std::string advice_on_missing_objects(const RestorePlan& plan, Timestamp now);
+
+/// Returns the owner of the backups that the cluster writes; a zero id if it has none yet. Requires: the session has
+/// the metadata of `__remote_log_metadata`.
+runtime::Task<client::Outcome<TopicId>> fetch_owner(client::Session& session);
 
 runtime::Task<client::Outcome<RestorePlan>> plan_restore(const RestoreContext& context, const RestoreOptions& options);
 

@@ -68,6 +68,11 @@ Result<Bytes> read_batches(const Store& store, const tiering::Manifest& segment,
 /// Errors: corrupt if the bytes are not those that were written.
 Result<Bytes> read_extent(const Store& store, TopicId owner, const Extent& extent);
 
+/// Returns the ids of the remote segments that the catalogue of a backup names. It reads only as far as `until`
+/// reaches, which is the same catalogue or that of an earlier backup.
+Result<std::set<Uuid>> read_segment_list(const Store& store, TopicId owner, const Backup::Partitions& catalogue,
+                                         const Backup::Partitions& until);
+
 /// Returns true if the error concerns one object, and not the store.
 bool is_of_one_object(const Error& error);
 

@@ -79,8 +79,6 @@ class BackupSeries {
         std::uint32_t declaration_crc = 0;
         std::set<PackName> packs{};
         std::map<TopicId, TopicSpans> topics{};
-        Timestamp forked_at = no_timestamp;
-        Uuid writer{};  ///< its incarnation
         TopicId schemas_topic{};
         std::vector<SchemaDigest> schemas{};  ///< sorted
 
@@ -96,8 +94,7 @@ class BackupSeries {
     static bool precedes_loss(const Summary& before, const Summary& middle, const Summary& after);
     /// Returns true if the topic may have lost records between the backup `before` and its successor `after`.
     /// `present`: the newest one.
-    static bool has_lost(TopicId topic, const Entries::value_type& before, const Summary& after,
-                         const Summary& present);
+    static bool has_lost(TopicId topic, const Summary& before, const Summary& after, const Summary& present);
     /// Returns true if `before` has a schema that its successor `after` and `present` lack, and nobody has deleted it.
     static bool has_lost_schemas(const Summary& before, const Summary& after, const Summary& present);
     /// Returns the newest complete backup from `first` to `last` that has the same records of the topic as `last`;

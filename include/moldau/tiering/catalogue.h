@@ -22,7 +22,6 @@
 #include <moldau/base/bytes.h>
 #include <moldau/base/result.h>
 #include <moldau/storage/leader_epoch_cache.h>
-#include <moldau/tiering/copier.h>
 #include <moldau/tiering/object_names.h>
 
 namespace moldau::tiering {
@@ -104,8 +103,6 @@ class Catalogue {
     /// Has every partition of which a segment has ever been recorded.
     const std::map<PartitionKey, Copies>& partitions() const { return partitions_; }
     const Deletions& deletions() const { return deletions_; }
-    /// Contains all segments() that name a copier.
-    const Copiers& copiers() const { return copiers_; }
     bool knows_topic(TopicId id) const;
 
  private:
@@ -116,8 +113,10 @@ class Catalogue {
     std::map<Uuid, SegmentPtr> segments_;
     std::map<PartitionKey, Copies> partitions_;
     Deletions deletions_;
-    Copiers copiers_;
 };
+
+/// Returns the id of the segment whose copy the record finishes; `nullopt` for any other value.
+std::optional<Uuid> finished_segment(ByteView value);
 
 /// Returns the value of the record that gives `segment` that state.
 Bytes encode_change(const RemoteSegment& segment, SegmentState state, NodeId broker, Timestamp now);

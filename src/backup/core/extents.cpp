@@ -52,9 +52,9 @@ bool drop_lost_extents(PartitionBackup& partition, const PackSizes& written, con
 
 std::map<PackName, double> find_overheads(const Backup& backup) {
     std::map<PackName, double> overheads;
-    for (const auto& [name, topic] : backup.topics)
-        for (const auto& [index, partition] : topic.partitions)
-            for (const Extent& each : partition.extents) overheads[each.pack] += static_cast<double>(each.size_bytes);
+    backup.for_each_partition([&overheads](std::string_view, std::int32_t, const PartitionBackup& partition) {
+        for (const Extent& each : partition.extents) overheads[each.pack] += static_cast<double>(each.size_bytes);
+    });
     for (auto& [pack, value] : overheads) value = static_cast<double>(backup.packs.at(pack)) / value;
     return overheads;
 }

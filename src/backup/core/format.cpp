@@ -153,6 +153,17 @@ Result<PartitionBackup> read_partition(const boost::json::value& object, std::sp
     return partition;
 }
 
+Result<> read_partitions(const boost::json::value& object, std::string_view name, std::span<const PackName> packs,
+                         Backup::Partitions& partitions) {
+    MOLDAU_TRY(elements, array_in(object, name));
+    for (const boost::json::value& each : *elements) {
+        MOLDAU_TRY(index, integer_in<std::int32_t>(each, "index"));
+        MOLDAU_TRY(partition, read_partition(each, packs));
+        partitions[index] = std::move(partition);
+    }
+    return {};
+}
+
 Result<> read_topics_of_version_1(const boost::json::value& root, Backup& backup) {
     backup.names_ends = false;
     MOLDAU_TRY(topics, array_in(root, "topics"));
@@ -177,11 +188,10 @@ Result<> read_backup_topics(const boost::json::value& root, Backup& backup) {
     for (const boost::json::value& topic : *topics) {
         MOLDAU_TRY(name, bytes_in(topic, "name"));
         MOLDAU_TRY(id, id_in(topic));
-        MOLDAU_TRY(partitions, array_in(topic, "partitions"));
         Backup::Topic& entry = backup.topics[name] = {id, is_true_in(topic, "holds_records")};
         for (const boost::json::value& segment : elements_in(topic, "foreign_segments")) {
             MOLDAU_TRY(segment_id, id_in(segment));
-            entry.foreign_segments[segment_id] = Timestamp(integer_member(segment, "forked_at").value_or(-1));
+            backup.replaced.segments[segment_id] = Timestamp(integer_member(segment, "forked_at").value_or(-1));
         }
         if (const boost::json::value* source = find_member(topic, "source")) {
             MOLDAU_TRY(origin, bytes_in(*source, "backup"));
@@ -189,13 +199,11 @@ Result<> read_backup_topics(const boost::json::value& root, Backup& backup) {
             entry.origin = std::move(origin);
             entry.source_id = source_id;
         }
-        for (const boost::json::value& each : *partitions) {
-            MOLDAU_TRY(index, integer_in<std::int32_t>(each, "index"));
-            MOLDAU_TRY(partition, read_partition(each, packs));
-            entry.partitions[index] = std::move(partition);
-        }
+        MOLDAU_CHECK(read_partitions(topic, "partitions", packs, entry.partitions));
     }
-    return {};
+    if (find_member(root, "catalogue") == nullptr) return {};
+    backup.catalogue = Backup::Partitions();
+    return read_partitions(root, "catalogue", packs, *backup.catalogue);
 }
 
 Result<> read_deletions_and_defects(const boost::json::value& root, Backup& backup) {
@@ -225,12 +233,6 @@ void write_topics(Json& json, const Backup& backup) {
     for (const auto& [name, topic] : backup.topics) {
         json.begin_object().field("name", name).field("id", topic.id.to_string());
         json.field("holds_records", topic.holds_records);
-        if (!topic.foreign_segments.empty()) {
-            json.key("foreign_segments").begin_array();
-            for (const auto& [id, history] : topic.foreign_segments)
-                json.begin_object().field("id", id.to_string()).field("forked_at", history.value()).end_object();
-            json.end_array();
-        }
         if (!topic.origin.empty()) {
             json.key("source").begin_object().bytes_field("backup", bytes_of(topic.origin));
             json.field("id", topic.source_id.to_string()).end_object();
@@ -238,6 +240,10 @@ void write_topics(Json& json, const Backup& backup) {
         json.key("partitions").begin_array();
         for (const auto& [index, partition] : topic.partitions) write_partition(json, index, partition, indexes);
         json.end_array().end_object();
+    }
+    if (backup.catalogue) {
+        json.end_array().key("catalogue").begin_array();
+        for (const auto& [index, partition] : *backup.catalogue) write_partition(json, index, partition, indexes);
     }
     json.end_array().key("deletions").begin_array();
     for (const auto& [id, deletion] : backup.deletions) {
@@ -288,38 +294,15 @@ void write_schema(Json& json, const Backup::SchemaRecord& record) {
     json.bytes_field("value", record.value ? std::optional(bytes_of(*record.value)) : std::nullopt).end_object();
 }
 
-void write_ids(Json& json, const std::set<Uuid>& ids) {
-    json.begin_array();
-    for (const Uuid& id : ids) json.begin_object().field("id", id.to_string()).end_object();
-    json.end_array();
-}
-
-/// Returns no ids if the member is absent.
-Result<std::set<Uuid>> ids_in(const boost::json::value& object, std::string_view name) {
-    std::set<Uuid> ids;
-    for (const boost::json::value& entry : elements_in(object, name)) {
-        MOLDAU_TRY(id, id_in(entry));
-        ids.insert(id);
-    }
-    return ids;
-}
-
 /// Writes the members that a backup may lack.
 void write_circumstances(Json& json, const Backup& backup) {
     if (const std::optional<WriterStamp>& writer = backup.writer) {
         json.key("writer").begin_object().field("broker", writer->broker.value());
         json.field("id", writer->incarnation.to_string()).field("metadata_offset", writer->metadata_offset.value());
-        json.field("moved_at", writer->moved_at.value()).field("started_at", writer->started_at.value());
         if (writer->renewal_ms > 0) json.field("renewal_ms", writer->renewal_ms);
         if (writer->sequence > 0) json.field("sequence", writer->sequence);
         json.bytes_field("address", bytes_of(writer->address)).end_object();
     }
-    if (backup.forked_at != no_timestamp) json.field("forked_at", backup.forked_at.value());
-    if (backup.own_copies) {
-        write_ids(json.key("copiers"), backup.own_copies->copiers.last_ids());
-        if (!backup.own_copies->is_complete) json.field("lacks_copiers", true);
-    }
-    if (!backup.clone_writers.empty()) write_ids(json.key("clone_writers"), backup.clone_writers);
     if (!backup.lost_records.empty()) {
         json.key("lost_records").begin_array();
         for (const LostRecords& lost : backup.lost_records) {
@@ -354,19 +337,10 @@ Result<> read_circumstances(const boost::json::value& root, Backup& backup) {
         MOLDAU_TRY(offset, integer_in<std::int64_t>(*writer, "metadata_offset"));
         MOLDAU_TRY(address, bytes_in(*writer, "address"));
         backup.writer = {NodeId(broker), incarnation, Offset(offset), std::move(address)};
-        backup.writer->moved_at = Timestamp(integer_member(*writer, "moved_at").value_or(0));
-        backup.writer->started_at = Timestamp(integer_member(*writer, "started_at").value_or(0));
         backup.writer->renewal_ms = integer_member(*writer, "renewal_ms").value_or(0);
         backup.writer->sequence = integer_member(*writer, "sequence").value_or(0);
     }
-    backup.forked_at = Timestamp(integer_member(root, "forked_at").value_or(no_timestamp.value()));
-    if (find_member(root, "copiers") != nullptr) {
-        MOLDAU_TRY(ids, ids_in(root, "copiers"));
-        backup.own_copies = OwnCopies{.is_complete = !is_true_in(root, "lacks_copiers")};
-        for (const Uuid& id : ids) backup.own_copies->copiers.add(id);
-    }
-    MOLDAU_TRY(clone_writers, ids_in(root, "clone_writers"));
-    backup.clone_writers = std::move(clone_writers);
+    backup.replaced.until = Timestamp(integer_member(root, "forked_at").value_or(no_timestamp.value()));
     for (const boost::json::value& topic : elements_in(root, "lost_records")) {
         MOLDAU_TRY(name, bytes_in(topic, "name"));
         MOLDAU_TRY(id, id_in(topic));
@@ -405,9 +379,9 @@ Result<> read_backup_schemas(const boost::json::value& root, Backup& backup) {
 
 std::vector<std::string> Backup::lagging_partitions() const {
     std::vector<std::string> names;
-    for (const auto& [name, topic] : topics)
-        for (const auto& [index, partition] : topic.partitions)
-            if (partition.is_lagging) names.push_back(fmt::format("{}-{}", name, index));
+    for_each_partition([&names](std::string_view name, std::int32_t index, const PartitionBackup& partition) {
+        if (partition.is_lagging) names.push_back(fmt::format("{}-{}", name, index));
+    });
     return names;
 }
 

@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include <moldau/backup/names.h>
+#include <moldau/base/bytes.h>
 #include <moldau/base/number.h>
 
 namespace moldau::backup {
@@ -14,8 +15,23 @@ std::string_view stem_of(std::string_view key) {
 
 }  // namespace
 
+TopicId owner_of(TopicId catalogue, std::int64_t generation) {
+    if (generation == 0) return catalogue;
+    return Uuid::from_halves(load_big_endian<std::uint64_t>(catalogue.bytes.data()),
+                             static_cast<std::uint64_t>(generation));
+}
+
 std::string owner_folder(TopicId owner) {
     return fmt::format("{}{}/", own_objects_folder, owner);
+}
+
+std::string generations_prefix(TopicId owner) {
+    constexpr std::size_t characters_of_first_half = 10;
+    return owner_folder(owner).substr(0, own_objects_folder.size() + characters_of_first_half);
+}
+
+bool are_generations(TopicId owner, TopicId other) {
+    return generations_prefix(owner) == generations_prefix(other);
 }
 
 std::string BackupName::key() const {

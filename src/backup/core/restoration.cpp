@@ -6,7 +6,6 @@
 #include <moldau/base/crc32c.h>
 #include <moldau/protocol/record_batch.h>
 #include <moldau/tiering/chain.h>
-#include <moldau/tiering/copier.h>
 
 namespace moldau::backup {
 
@@ -266,7 +265,6 @@ Manifest restored_segment(Manifest segment, const std::string& topic, TopicId id
     segment.segment.topic_id = id;
     std::ranges::transform(segment.segment.id.bytes, id.bytes, segment.segment.id.bytes.begin(),
                            std::bit_xor<std::uint8_t>());
-    segment.segment.id = tiering::without_copier(segment.segment.id);
     return segment;
 }
 

@@ -42,8 +42,6 @@ BackupSeries::Summary BackupSeries::summary_of(const Backup& backup) {
     for (const auto& [key, value] : backup.schemas)
         summary.schemas.push_back({crc32c(bytes_of(key)), value ? crc32c(bytes_of(*value)) : 0});
     std::ranges::sort(summary.schemas);
-    summary.forked_at = backup.forked_at;
-    if (backup.writer) summary.writer = backup.writer->incarnation;
     return summary;
 }
 
@@ -153,7 +151,6 @@ std::map<TopicId, Deletion> BackupSeries::find_deletions(const Backup& next, Tim
             const bool is_gone = !present.topics.contains(id);
             const auto has_deleted = [&, topic_id = id](const auto& partition) {
                 const Span span = present.span_of(topic_id, partition.first);
-                // A fork counts as a truncation of each partition, also of one that has lost nothing.
                 const bool has_other_records =
                     span.truncations != partition.second.truncations && lost.contains(topic_id);
                 return partition.second.has_extents &&
@@ -166,27 +163,23 @@ std::map<TopicId, Deletion> BackupSeries::find_deletions(const Backup& next, Tim
     return deletions;
 }
 
-bool BackupSeries::has_lost(TopicId topic, const Entries::value_type& before, const Summary& after,
-                            const Summary& present) {
-    const bool has_forked = after.forked_at > before.first;
+bool BackupSeries::has_lost(TopicId topic, const Summary& before, const Summary& after, const Summary& present) {
     // Otherwise it was deleted.
-    if (!has_forked && !after.topics.contains(topic)) return false;
-    return std::ranges::any_of(before.second.value().topics.at(topic).partitions, [&](const auto& each) {
+    if (!after.topics.contains(topic)) return false;
+    return std::ranges::any_of(before.topics.at(topic).partitions, [&](const auto& each) {
         const auto& [index, span] = each;
         const Span later = after.span_of(topic, index);
         const bool is_unchanged = span.last_batch && (span.last_batch == later.last_batch ||
                                                       span.last_batch == present.span_of(topic, index).last_batch);
-        return span.end > span.start && !is_unchanged && (has_forked || later.truncations > span.truncations);
+        return span.end > span.start && !is_unchanged && later.truncations > span.truncations;
     });
 }
 
-// Within one history a record may change, and a deletion leaves a tombstone unless the whole topic is deleted.
+// A record may change, and a deletion leaves a tombstone unless the whole topic is deleted.
 bool BackupSeries::has_lost_schemas(const Summary& before, const Summary& after, const Summary& present) {
-    const bool has_forked = after.forked_at > before.forked_at;
-    if (!has_forked && after.schemas_topic != before.schemas_topic) return false;
+    if (after.schemas_topic != before.schemas_topic) return false;
     return std::ranges::any_of(before.schemas, [&](const SchemaDigest& each) {
-        const bool is_kept = has_forked ? std::ranges::binary_search(after.schemas, each)
-                                        : std::ranges::binary_search(after.schemas, each.key, {}, &SchemaDigest::key);
+        const bool is_kept = std::ranges::binary_search(after.schemas, each.key, {}, &SchemaDigest::key);
         return each.value != 0 && !is_kept && !std::ranges::binary_search(present.schemas, each);
     });
 }
@@ -221,16 +214,14 @@ std::set<LostRecords> BackupSeries::find_lost_records(const Backup& next, Timest
         });
     };
     const auto first = first_recent(now, delay_ms);
-    const auto is_own = [&next](const Entries::value_type& each) {
-        return each.second.value().is_readable && !next.clone_writers.contains(each.second.value().writer);
-    };
+    const auto is_readable = [](const Entries::value_type& each) { return each.second.value().is_readable; };
     for (auto each = first; each != entries_.end(); ++each) {
-        if (!is_own(*each)) continue;
-        const auto successor = std::find_if(std::next(each), entries_.end(), is_own);
+        if (!is_readable(*each)) continue;
+        const auto successor = std::find_if(std::next(each), entries_.end(), is_readable);
         const Summary& after = successor == entries_.end() ? present : successor->second.value();
         const Summary& before = each->second.value();
         for (const auto& [id, topic] : before.topics) {
-            if (!has_lost(id, *each, after, present)) continue;
+            if (!has_lost(id, before, after, present)) continue;
             const Timestamp time = prefer_complete(id, first, each);
             if (!is_restored(id, time) && !is_restored(id, each->first)) lost.insert({topic.name, id, time});
         }

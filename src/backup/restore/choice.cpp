@@ -6,10 +6,8 @@
 
 #include <moldau/base/utc.h>
 #include <moldau/client/schemas_topic.h>
-#include <moldau/config/config_def.h>
 #include <moldau/declared/state_writer.h>
 #include <moldau/metadata/tiered_topics.h>
-#include <moldau/runtime/endpoint_text.h>
 
 #include "restore/steps.h"
 
@@ -68,10 +66,10 @@ class BackupChoice {
         check_later_records(*chosen);
         MOLDAU_CHECK(prefer_complete(is_begun || target_.is_absent ? std::vector{chosen->name} : names, *chosen));
         check_left_out();
-        check_writer();
+        check_generation();
         check_lost_records(is_free && !target_.is_absent);
         compare_with_newest(is_free && options_.topics.empty());
-        return {};
+        return name_segments();
     }
 
  private:
@@ -133,23 +131,43 @@ class BackupChoice {
             .push_back("the backup had reached its limit: " + plan_.backup.describe_left_out());
     }
 
-    /// A clone writes under the same owner. The original names it only in its next backup, or yields to it.
-    void check_writer() {
-        const std::optional<WriterStamp>& writer = plan_.backup.writer;
-        if (!writer || !plan_.is_own_backup || options_.backup == plan_.name.text()) return;
-        const auto has_address = [&writer](const auto& each) {
-            return to_text(each.second.endpoint) == writer->address;
-        };
-        if (std::ranges::any_of(target_.cluster.brokers, has_address)) return;
-        const auto mark = target_.defaults.find(std::string(metadata::clone_key));
-        const bool has_yielded = mark != target_.defaults.end() && metadata::parse_boolean(mark->second);
-        const bool has_just_moved = target_.now - writer->moved_at < writer->renewal_ms;
-        if (has_yielded || has_just_moved)
-            add_loss(plan_, options_.accepts_loss,
-                     fmt::format("this backup was written by the broker at {}, which may belong to another cluster "
-                                 "that ran from a copy of the same disks. It may then have that cluster's records",
-                                 writer->address),
-                     "choose an earlier backup with --at, or add --accept-loss to use this one");
+    /// Copies of a cluster's disks have the same topic ids, so their backups pass for the cluster's own.
+    void check_generation() {
+        const TopicId owner = plan_.name.owner;
+        const bool is_locked_out = target_.defaults.contains(std::string(metadata::clone_key));
+        if (!are_generations(owner, target_.owner) || (owner == target_.owner && !is_locked_out) ||
+            options_.backup.starts_with(owner.to_string()))
+            return;
+        add_loss(plan_, options_.accepts_loss,
+                 "this backup may be from another copy of this cluster's disks, and then has that cluster's records",
+                 fmt::format("--backup={} uses it anyway, and --at finds an earlier one", plan_.name.text()));
+    }
+
+    /// The catalogue only grows, so the newest backup repeats the list of an earlier one whose packs are gone. An undo
+    /// takes the whole newest list, because the last records before the mistake may have been copied after it.
+    Outcome<> name_segments() {
+        const std::optional<Backup::Partitions>& own = plan_.backup.catalogue;
+        const auto is_selected = [this](const auto& each) { return options_.selects(each.first.first); };
+        if (!own || std::ranges::none_of(segment_counts_, is_selected)) return {};
+        Result<std::set<Uuid>> ids = read_segment_list(store_, plan_.name.owner, *own, *own);
+        const bool is_gone = !ids && is_of_one_object(ids.error());
+        const bool is_undo = options_.at || (!options_.topics.empty() && !options_.backup.contains('/'));
+        if ((is_gone || is_undo) && newest_ && newest_->name > plan_.name && newest_->backup.catalogue) {
+            const Backup::Partitions& newest = *newest_->backup.catalogue;
+            Result<std::set<Uuid>> later = read_segment_list(store_, plan_.name.owner, newest, is_undo ? newest : *own);
+            if (!later && !is_of_one_object(later.error())) return failed(FailureKind::other, later.error().message);
+            if (later && (!ids || std::ranges::includes(*later, *ids))) ids = std::move(later);
+        }
+        if (ids) {
+            plan_.named_segments = std::move(*ids);
+            return {};
+        }
+        if (!is_gone) return failed(FailureKind::other, ids.error().message);
+        add_loss(plan_, options_.accepts_loss,
+                 "the backup's list of remote segments cannot be read: " + ids.error().message,
+                 "--accept-loss takes the segments in the store, also those that another copy of the cluster's disks "
+                 "has written");
+        return {};
     }
 
     /// The store has the last copy of these records, and only for the deletion delay.
@@ -168,8 +186,7 @@ class BackupChoice {
         for (const auto& [earlier, topics] : topics_by_backup)
             add_loss(
                 plan_, options_.accepts_loss,
-                fmt::format("{}'{}' may have lost records that the backup of {} has, in an unclean election or in a "
-                            "start from an old copy of the disks",
+                fmt::format("{}'{}' may have lost records that the backup of {} has, as in an unclean election",
                             topics.size() == 1 ? "topic " : fmt::format("{} topics such as ", topics.size()),
                             *topics.begin(), utc(earlier.time)),
                 fmt::format(
@@ -194,20 +211,8 @@ class BackupChoice {
     void compare_with_newest(bool wants_all) {
         const bool has_later = newest_ && newest_->name > plan_.name;
         const Backup& newest = has_later ? newest_->backup : plan_.backup;
-        plan_.forked_at = newest.forked_at;
-        // A later history may have taken a segment back that the chosen one has disowned.
-        for (const Backup* backup : {&std::as_const(plan_.backup), &newest})
-            for (const auto& [name, topic] : backup->topics)
-                plan_.foreign_segments.insert(topic.foreign_segments.begin(), topic.foreign_segments.end());
-        if (plan_.backup.own_copies) {
-            plan_.known_copies.emplace().add(*plan_.backup.own_copies, plan_.name.time);
-            // The chosen backup's last records may be in later copies.
-            if (has_later && newest.own_copies && continues_chosen(newest))
-                plan_.known_copies->add(*newest.own_copies, newest_->name.time);
-        }
-        if (plan_.name.time < plan_.forked_at)
-            plan_.notes.emplace_back(
-                "this backup is of an earlier history of the cluster, which a copy of its disks has replaced since");
+        plan_.replaced = {newest.replaced.until, plan_.backup.replaced.segments};
+        plan_.replaced.segments.insert(newest.replaced.segments.begin(), newest.replaced.segments.end());
         if (has_later) {
             const auto earlier_ends = std::exchange(newest_ends_, {});
             note_ends(newest_->name, newest);
@@ -236,22 +241,9 @@ class BackupChoice {
         }
     }
 
-    bool is_of_clone(const Backup& backup) const {
-        return newest_ && backup.writer && newest_->backup.clone_writers.contains(backup.writer->incarnation);
-    }
-
-    /// A cluster at other addresses may be a clone that nobody has noticed yet. It still has all records of the earlier
-    /// backups, and --at takes no others.
-    bool continues_chosen(const Backup& later) const {
-        const std::optional<WriterStamp>& writer = plan_.backup.writer;
-        if (!writer || !later.writer || plan_.name.time < later.forked_at || is_of_clone(plan_.backup)) return false;
-        return options_.at || writer->moved_at == later.writer->moved_at;
-    }
-
     /// Returns `nullopt` for a backup that cannot be used.
     Outcome<std::optional<Candidate>> read(const BackupName& name) {
         Result<Backup> backup = read_backup(store_, name);
-        if (backup && is_of_clone(*backup) && options_.backup != name.text()) return std::nullopt;
         if (backup) {
             note_ends(name, *backup);
             return Candidate{name, std::move(*backup)};
@@ -382,8 +374,13 @@ class BackupChoice {
     /// Returns why the backup is incomplete for the selected topics; an empty text if it is complete.
     std::string lack_of(const Backup& backup) const {
         Backup selected{.defects = backup.defects};
-        for (const auto& [name, topic] : backup.topics)
-            if (options_.selects(name)) selected.topics.emplace(name, topic);
+        const auto has_segments = [](const auto& each) { return each.second.copied_end > each.second.start; };
+        for (const auto& [name, topic] : backup.topics) {
+            if (!options_.selects(name)) continue;
+            selected.topics.emplace(name, topic);
+            if (!selected.catalogue && std::ranges::any_of(topic.partitions, has_segments))
+                selected.catalogue = backup.catalogue;
+        }
         for (const auto& [name, origin] : backup.unfinished)
             if (options_.selects(name)) selected.unfinished.emplace(name, origin);
         return selected.describe_lack();
@@ -454,8 +451,10 @@ class BackupChoice {
         }
         backup.declaration = declared::write_state(state);
         backup.names_ends = false;
-        // Without a time, each unknown copy counts as unconfirmed.
-        if (newest_ && newest_->backup.own_copies) plan_.known_copies = {newest_->backup.own_copies->copiers};
+        if (newest_ && newest_->backup.catalogue)
+            add_loss(plan_, options_.accepts_loss,
+                     "no backup names these topics, so their remote segments may be another cluster's",
+                     "--accept-loss restores them anyway");
         plan_.name = {names.empty() ? TopicId() : names.front().owner, no_timestamp};
         plan_.notes.emplace_back(
             "no backup has these topics, so they are rebuilt from their remote segments alone: without their settings "

@@ -103,9 +103,11 @@ Outcome<> compare_with_earlier_run(const std::string& name, const RestoredTopic&
         plan.problems.push_back(finding);
         return {};
     }
-    // The same offsets hold other records after a fork.
+    // The same offsets may hold other records in another generation.
     const std::optional<BackupName> earlier = BackupName::parse(origin);
-    if (is_other_backup && earlier && (earlier->time < plan.forked_at) != (plan.name.time < plan.forked_at))
+    if (is_other_backup && earlier &&
+        (earlier->owner != plan.name.owner ||
+         (earlier->time < plan.replaced.until) != (plan.name.time < plan.replaced.until)))
         return failed(
             FailureKind::invalid,
             fmt::format("topic '{}' was restored before, from the backup {} of another history, and stays as it is. {}",

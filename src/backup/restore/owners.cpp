@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include <moldau/base/utc.h>
+#include <moldau/client/admin/configs.h>
+#include <moldau/metadata/tiered_topics.h>
 
 #include "restore/steps.h"
 
@@ -54,6 +56,20 @@ void keep_named(const Store& store, const std::string& name, Owners& owners) {
 }
 
 }  // namespace
+
+runtime::Task<Outcome<TopicId>> fetch_owner(client::Session& session) {
+    const client::ConfigEntity catalogue{client::ConfigEntity::Kind::topic,
+                                         std::string(metadata::remote_metadata_topic)};
+    const client::TopicInfo* topic = session.topic(catalogue.name);
+    if (topic == nullptr || topic->partitions.empty()) co_return TopicId();
+    const TopicId id = topic->id;
+    const std::vector keys{std::string(metadata::backup_generation_key)};
+    const auto entries = co_await client::fetch_configs(session, catalogue, keys);
+    // A broker may not know a new topic yet.
+    if (!entries && entries.error().code != FailureKind::not_found) co_return std::unexpected(entries.error());
+    if (!entries || entries->empty()) co_return id;
+    co_return owner_of(id, metadata::parse_integer(entries->front().value.value_or("0")));
+}
 
 Outcome<std::vector<BackupName>> choose_owner(
     const Store& store, const RestoreOptions& options, const Target& target, const std::vector<BackupName>& all,

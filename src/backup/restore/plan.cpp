@@ -291,8 +291,8 @@ Task<Outcome<RestorePlan>> plan_restore(const RestoreContext& context, const Res
     MOLDAU_CO_CHECK(co_await session.refresh(std::nullopt));
     Target target{session.cluster(), std::move(mirrors)};
     std::erase_if(target.cluster.topics, [](const auto& each) { return each.second.partitions.empty(); });
-    if (const client::TopicInfo* own = session.topic(std::string(metadata::remote_metadata_topic)))
-        target.owner = own->id;
+    MOLDAU_CO_TRY(owner, co_await fetch_owner(session));
+    target.owner = owner;
     target.brokers = std::max(registered.by_id.size(), target.cluster.brokers.size());
     target.now = session.shard().clock().wall_time();
     MOLDAU_CO_CHECK(co_await fetch_defaults(session, target));

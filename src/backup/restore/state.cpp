@@ -223,13 +223,6 @@ Task<Outcome<>> create_restored_topics(const RestoreContext& context, const Rest
     }
     // A topic that the brokers reject costs only itself.
     MOLDAU_CO_TRY(refusals, co_await declared::validate_changes(context.session, changes));
-    // The controller of an earlier release does not know these settings.
-    for (const std::string_view key : {origin_key, metadata::mirror_keys::source_topic})
-        if (std::ranges::any_of(refusals, [key](const client::Failure& each) { return each.message.contains(key); }))
-            for (auto& [name, state] : changes.new_topics) {
-                state.config.erase(std::string(key));
-                state.config.erase(std::string(metadata::mirror_keys::source_topic));
-            }
     if (refusals.empty()) co_return co_await execute_or_fail(context.session, changes);
     for (const declared::TopicChange& topic : changes.new_topics) {
         const std::size_t problems = plan.problems.size();

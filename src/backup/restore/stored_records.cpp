@@ -24,9 +24,8 @@ struct PartitionSearch {
     std::vector<Extent> stored{};
     std::optional<Offset> end{};  ///< at which the restored records end, although the store has later ones
     Restoration chosen{};
-    std::vector<OffsetRange> later{};
+    std::vector<OffsetRange> later{};  ///< of the segments that the backup does not name, or that follow `end`
     LeftOut left_out{};
-    UnknownCopies unknown{};
     std::vector<std::string> unusable{};
 };
 
@@ -93,7 +92,6 @@ Result<> choose_until(const Store& store, Offset end, GapRule rule, PartitionSea
         if (each.segment.start < end) begun.push_back(each);
         if (each.end > end) search.later.push_back({std::max(each.segment.start, end), each.end});
     }
-    search.later = tiering::join_ranges(std::move(search.later));
     MOLDAU_CHECK(choose_among(store, whole, rule, search));
     if (search.chosen.offsets.end >= end || begun.size() == whole.size()) return {};
     PartitionSearch further = search;
@@ -156,10 +154,7 @@ class RecordSearch {
         MOLDAU_CHECK(add_segments());
         std::vector<PartitionSearch*> all;
         for (auto& [name, search] : searches_) {
-            drop_other_history(search);
-            if (plan_.known_copies)
-                search.unknown = drop_unknown_copies(search.segments, *plan_.known_copies, search.promised,
-                                                     options_.accepts_unconfirmed);
+            if (!plan_.named_segments) drop_replaced_history(search);
             if (options_.at) set_end(search);
             all.push_back(&search);
         }
@@ -174,7 +169,6 @@ class RecordSearch {
         for (PartitionSearch* search : all) {
             add_missing_objects(*search);
             add_losses(*search);
-            add_unconfirmed(*search);
             add_omissions(*search);
             if (search->chosen.offsets.end > Offset(0))
                 plan_.topics.at(search->topic).partitions[search->index] = std::move(search->chosen);
@@ -188,31 +182,25 @@ class RecordSearch {
         return searches_.try_emplace({topic, index}, topic, index).first->second;
     }
 
-    /// After a fork both histories use the same leader epochs, so only the newest backup tells their segments apart.
-    void drop_other_history(PartitionSearch& search) {
-        const auto is_foreign = [this](const Manifest& each) {
-            return plan_.foreign_segments.contains(each.segment.id);
-        };
-        const bool is_before_fork = plan_.name.time < plan_.forked_at;
+    /// For a backup without a list. After disks were put back under Moldau 0.6, both histories used the same leader
+    /// epochs, so only the newest backup tells their segments apart.
+    void drop_replaced_history(PartitionSearch& search) {
+        const std::map<Uuid, Timestamp>& foreign = plan_.replaced.segments;
+        const auto is_foreign = [&foreign](const Manifest& each) { return foreign.contains(each.segment.id); };
+        const bool is_replaced = plan_.name.time < plan_.replaced.until;
         // The chosen backup's history has been abandoned, and these are its segments.
         const auto is_abandoned = [&](const Manifest& each) {
-            return is_foreign(each) && plan_.foreign_segments.at(each.segment.id) == plan_.backup.forked_at;
+            return is_foreign(each) && foreign.at(each.segment.id) == plan_.backup.replaced.until;
         };
         Offset common_end = search.promised.copied_end;
         for (const Manifest& each : search.segments)
             if (is_abandoned(each)) common_end = std::min(common_end, each.segment.start);
-        std::vector<OffsetRange> dropped;
         std::erase_if(search.segments, [&](const Manifest& each) {
             const bool is_other =
-                is_foreign(each) ? !is_before_fork || !is_abandoned(each) : is_before_fork && each.end > common_end;
-            if (is_other) dropped.push_back({each.segment.start, each.end});
+                is_foreign(each) ? !is_replaced || !is_abandoned(each) : is_replaced && each.end > common_end;
+            if (is_other) search.later.push_back({each.segment.start, each.end});
             return is_other;
         });
-        const RestoredTopic& topic = plan_.topics.at(search.topic);
-        for (const OffsetRange& range : tiering::join_ranges(std::move(dropped)))
-            plan_.omissions.push_back({topic.source, topic.source_id, search.index, range,
-                                       "written in another history of the cluster, which split when it was started "
-                                       "from a copy of its disks; --at selects that history"});
     }
 
     void set_end(PartitionSearch& search) {
@@ -263,7 +251,9 @@ class RecordSearch {
         for (const auto& [name, objects] : wanted) {
             Result<Manifest>& each = *manifest++;
             PartitionSearch& search = search_of(by_source_.at(name.topic_id), name.partition.value());
-            if (each) {
+            if (plan_.named_segments && !plan_.named_segments->contains(name.id)) {
+                if (each) search.later.push_back({name.start, each->end});
+            } else if (each) {
                 search.segments.push_back(std::move(*each));
             } else if (each.error().code != Errc::not_found) {
                 search.unusable.push_back(fmt::format("{}{}: {}", store_.prefix, name.stem(), each.error().message));
@@ -348,27 +338,6 @@ class RecordSearch {
                          "--accept-loss leaves the segment out");
     }
 
-    // The backup has not promised these records, so they are none of its accepted losses.
-    void add_unconfirmed(const PartitionSearch& search) {
-        const OffsetRange& chosen = search.chosen.offsets;
-        for (const OffsetRange& range : search.unknown.unconfirmed) {
-            const Offset end = std::min(range.end, search.end.value_or(range.end));
-            if (range.start >= end || (chosen.start <= range.start && end <= chosen.end)) continue;
-            const std::string loss = fmt::format(
-                "the offsets {} to {} of {}-{} are left out as unconfirmed, because the backups do not know the broker "
-                "that uploaded them. That broker was restarted later, or belongs to a clone that ran from a copy of "
-                "the cluster's disks",
-                range.start, end - 1, plan_.topics.at(search.topic).source, search.index);
-            if (options_.accepts_loss) {
-                plan_.notes.push_back(loss);
-            } else {
-                add_loss(plan_, false, loss,
-                         "if no clone has used the store, add --accept-unconfirmed to restore them. Otherwise add "
-                         "--accept-loss");
-            }
-        }
-    }
-
     void add_omissions(const PartitionSearch& search) {
         const RestoredTopic& topic = plan_.topics.at(search.topic);
         const auto add = [&](const std::vector<OffsetRange>& ranges, std::string_view reason) {
@@ -378,13 +347,11 @@ class RecordSearch {
         };
         for (const std::string& reason : search.unusable)
             plan_.omissions.push_back({topic.source, topic.source_id, search.index, std::nullopt, reason, false, true});
-        add(search.later,
-            fmt::format("written after this backup; --backup={} without --at restores them too", plan_.name.text()));
+        add(tiering::join_ranges(search.later),
+            "written after this backup, or from another copy of the cluster's disks; another backup may have them");
         add(search.left_out.beyond_gaps, "a gap separates them from the restored offsets");
         add(search.left_out.other_history,
             "other records at these offsets, as after an unclean election; --at may restore them");
-        for (const auto* ranges : {&search.unknown.foreign, &search.unknown.unconfirmed})
-            add(*ranges, "uploaded by a broker that the backups do not know, such as one of a clone");
         add(search.left_out.deleted, "deleted before this backup; use --at to choose an earlier backup");
     }
 

@@ -19,13 +19,9 @@ constexpr runtime::Duration pack_timeout = std::chrono::minutes(2);
 
 }  // namespace
 
-RecordRound::RecordRound(client::Session& session, TopicId owner, const client::ClusterInfo& cluster,
-                         const RoundOptions& options, const Backup& last, Backup& backup)
-    : session_(session), owner_(owner), backup_(backup), read_clock_(options.read_clock) {
-    backup.packs = last.packs;
-    if (!last.packs.empty()) last_pack_time_ = last.packs.rbegin()->first.time;
-    for (auto& [name, topic] : backup.topics) {
-        const TopicRule rule = options.rule_of(name);
+void RecordRound::add_topics(const client::ClusterInfo& cluster, const Backup& last) {
+    for (auto& [name, topic] : backup_.topics) {
+        const TopicRule rule = options_.rule_of(name);
         const auto before = last.topics.find(name);
         const bool is_known = before != last.topics.end() && before->second.id == topic.id;
         if (is_known && before->second.holds_records && !rule.holds_records)
@@ -33,17 +29,33 @@ RecordRound::RecordRound(client::Session& session, TopicId owner, const client::
                 "the records of topic {} are no longer backed up: on this broker moldau.remote.backup.records is false "
                 "for it",
                 name);
-        if (is_known) topic.foreign_segments = before->second.foreign_segments;
         if (declared::is_cluster_topic(name) || (!rule.holds_records && !rule.may_have_segments)) continue;
         if (is_known) topic.partitions = before->second.partitions;
         topic.holds_records = rule.holds_records;
-        for (const auto& [index, info] : cluster.topics.at(name).partitions) {
-            PartitionBackup& partition = topic.partitions[index];
-            partition.is_lagging = rule.holds_records;
-            if (!rule.holds_records) partition.extents.clear();
-            if (rule.holds_records) partition.seen_end.reset();
-            by_leader_[info.leader].push_back({{name, index}, topic.id, rule, &partition});
-        }
+        add_partitions(name, cluster.topics.at(name), rule, topic.partitions);
+    }
+}
+
+void RecordRound::add_catalogue(const client::ClusterInfo& cluster, const Backup& last) {
+    backup_.catalogue = last.catalogue.value_or(Backup::Partitions());
+    const auto is_tiered = [this](const auto& each) { return options_.rule_of(each.first).may_have_segments; };
+    if (backup_.catalogue->empty() && std::ranges::none_of(backup_.topics, is_tiered)) return;
+    const auto topic = cluster.topics.find(std::string(metadata::remote_metadata_topic));
+    if (topic == cluster.topics.end() || topic->second.partitions.empty()) {
+        backup_.defects.emplace_back("it lacks the list of remote segments");
+        return;
+    }
+    add_partitions(topic->first, topic->second, {.holds_records = true}, *backup_.catalogue);
+}
+
+void RecordRound::add_partitions(const std::string& name, const client::TopicInfo& topic, const TopicRule& rule,
+                                 Backup::Partitions& partitions) {
+    for (const auto& [index, info] : topic.partitions) {
+        PartitionBackup& partition = partitions[index];
+        partition.is_lagging = rule.holds_records;
+        if (!rule.holds_records) partition.extents.clear();
+        if (rule.holds_records) partition.seen_end.reset();
+        by_leader_[info.leader].push_back({{name, index}, topic.id, rule, &partition});
     }
 }
 
@@ -148,8 +160,9 @@ Task<void> RecordRound::list_starts(const Items& items) {
 }
 
 Task<void> RecordRound::write_packs(runtime::TimePoint deadline, Timestamp busy_since) {
+    if (!backup_.packs.empty()) last_pack_time_ = backup_.packs.rbegin()->first.time;
     const std::map<PackName, double> overheads = find_overheads(backup_);
-    const Timestamp now = read_clock_().earliest;
+    const Timestamp now = options_.read_clock().earliest;
     std::vector<Task<bool>> calls;
     for (auto& [leader, of_leader] : by_leader_) {
         Items items;
@@ -170,7 +183,7 @@ Task<void> RecordRound::write_packs(runtime::TimePoint deadline, Timestamp busy_
 Task<bool> RecordRound::write_at(NodeId leader, Items items, runtime::TimePoint deadline, Timestamp busy_since) {
     runtime::Shard& shard = session_.shard();
     while (!items.empty()) {
-        last_pack_time_ = std::max(read_clock_().earliest, last_pack_time_ + 1);
+        last_pack_time_ = std::max(options_.read_clock().earliest, last_pack_time_ + 1);
         const PackName pack{last_pack_time_, static_cast<std::int32_t>(shard.random().below(INT32_MAX))};
         const auto answer = co_await ask(leader, items, pack);
         if (!answer) {

@@ -14,9 +14,14 @@ namespace moldau::backup {
 
 class RecordRound {
  public:
-    /// Gives the topics of `backup` their partitions of `last`. Requires: `backup` outlives this object.
-    RecordRound(client::Session& session, TopicId owner, const client::ClusterInfo& cluster,
-                const RoundOptions& options, const Backup& last, Backup& backup);
+    /// Requires: `options` and `backup` outlive this object.
+    RecordRound(client::Session& session, TopicId owner, const RoundOptions& options, Backup& backup)
+        : session_(session), owner_(owner), options_(options), backup_(backup) {}
+
+    /// Gives the topics of the backup their partitions of `last`.
+    void add_topics(const client::ClusterInfo& cluster, const Backup& last);
+    /// Does the same for its catalogue. Requires: the backup has its topics.
+    void add_catalogue(const client::ClusterInfo& cluster, const Backup& last);
 
     bool holds_records() const;
     /// Takes the starts of the logs and the ends of their remote segments. With `compares_batches` the leaders also
@@ -42,6 +47,8 @@ class RecordRound {
     };
     using Items = std::vector<Item*>;
 
+    void add_partitions(const std::string& name, const client::TopicInfo& topic, const TopicRule& rule,
+                        Backup::Partitions& partitions);
     runtime::Task<client::Outcome<client::Answer<protocol::BackUpRecordsResponse>>> ask(NodeId leader,
                                                                                         const Items& items,
                                                                                         std::optional<PackName> pack);
@@ -55,9 +62,9 @@ class RecordRound {
 
     client::Session& session_;
     const TopicId owner_;
+    const RoundOptions& options_;
     Backup& backup_;
     std::map<NodeId, std::vector<Item>> by_leader_;
-    const std::function<GuardedClock::Reading()> read_clock_;
     Timestamp last_pack_time_{0};
     bool compares_batches_ = false;
     std::string problem_;

@@ -22,35 +22,24 @@ namespace {
 constexpr std::size_t max_pack_removals_in_round = 256;
 /// A backup whose name is further from the time of its writing has come from a wrong clock.
 constexpr std::int64_t max_name_error_ms = 60'000;
-/// For the last writer's broker, whose address tells a clone from disks that were put back.
-constexpr runtime::Duration max_wait_for_last_writer = std::chrono::minutes(5);
-/// The metadata of a replaced history may be ahead of its last backup, by one for each backup that has failed since.
-constexpr std::int64_t sequence_step_of_fork = 1'000'000'000;
 
-std::unexpected<client::Failure> found_original(const WriterStamp& writer, RoundReport& report) {
-    report.is_clone = true;
-    return client::failed(client::FailureKind::other,
-                          fmt::format("the cluster at {} writes backups under the same owner", writer.address));
-}
-
-/// The logs may have other records at the offsets of these extents, and the registry may have other schemas.
-void forget_records(Backup& backup) {
-    backup.packs.clear();
-    backup.schemas.clear();
-    for (auto& [name, topic] : backup.topics)
-        for (auto& [index, partition] : topic.partitions) partition = {.truncations = partition.truncations + 1};
+/// Returns an id above `recorded`. Its upper half counts the stored backups, so that no number of failed attempts
+/// overtakes the backups of another copy of the cluster. Its lower half is random, so that two copies choose different
+/// ids.
+std::int64_t next_backup_id(std::int64_t stored, std::int64_t recorded, runtime::Random& random) {
+    constexpr std::int64_t lower_half = UINT32_MAX;
+    const auto step = static_cast<std::int64_t>(1 + random.below(1 << 16));
+    return std::min(std::max(stored | lower_half, recorded), INT64_MAX - step) + step;
 }
 
 /// Drops the extents whose packs the store lacks, and the packs without extents. Returns whether a pack was lost.
 bool compare_packs(Backup& backup, const PackSizes& stored) {
     bool has_lost = false;
     std::set<PackName> used;
-    for (auto& [name, topic] : backup.topics) {
-        for (auto& [index, partition] : topic.partitions) {
-            if (drop_lost_extents(partition, backup.packs, stored)) has_lost = partition.is_lagging = true;
-            for (const Extent& extent : partition.extents) used.insert(extent.pack);
-        }
-    }
+    backup.for_each_partition([&](std::string_view, std::int32_t, PartitionBackup& partition) {
+        if (drop_lost_extents(partition, backup.packs, stored)) has_lost = partition.is_lagging = true;
+        for (const Extent& extent : partition.extents) used.insert(extent.pack);
+    });
     std::erase_if(backup.packs, [&used](const auto& each) { return !used.contains(each.first); });
     return has_lost;
 }
@@ -106,27 +95,27 @@ Task<RoundReport> Writer::run_round(RoundOptions options) {
     co_return report;
 }
 
-Task<std::optional<std::string>> Writer::watch_for_original(RoundOptions options) {
+Task<bool> Writer::watch(RoundOptions options) {
     RoundReport report;
-    const Outcome<> done = co_await try_watch(options, report);
-    if (!report.is_clone) co_return std::nullopt;
-    co_return done.error().message;
+    static_cast<void>(co_await check_store(options, report));
+    co_return report.is_locked_out;
 }
 
-Task<Outcome<>> Writer::try_watch(const RoundOptions& options, RoundReport& report) {
-    if (!last_) MOLDAU_CO_CHECK(co_await begin(options, report));
+Task<Outcome<>> Writer::check_store(const RoundOptions& options, RoundReport& report) {
     MOLDAU_CO_CHECK(co_await with_store(report, [this] { return read_additions(); }));
-    MOLDAU_CO_CHECK(judge_other_writers(options, report));
-    co_return Outcome<>();
+    const std::int64_t recorded = std::max(options.read_id(), recorded_id_);
+    if (stored_id_ <= recorded) co_return Outcome<>();
+    // This fails if the metadata of this broker merely lags.
+    MOLDAU_CO_CHECK(co_await options.record_id(recorded));
+    report.is_locked_out = true;
+    log::warn("the store has a backup with the id {}, but this cluster's last id is {}", stored_id_, recorded);
+    co_return client::failed(client::FailureKind::other, "this cluster is locked out");
 }
 
 Task<Outcome<>> Writer::try_round(const RoundOptions& options, RoundReport& report) {
     const GuardedClock::Reading began = options.read_clock();
     const Timestamp round_start = began.earliest;
-    if (!last_) {
-        MOLDAU_CO_TRY(is_other_history, co_await begin(options, report));
-        if (is_other_history) begin_new_history();
-    }
+    MOLDAU_CO_CHECK(co_await check_store(options, report));
     if (!trial_names_.empty()) {
         const runtime::TimePoint steady_now = session_.shard().now();
         const Timestamp now = options.read_clock().earliest;
@@ -135,38 +124,27 @@ Task<Outcome<>> Writer::try_round(const RoundOptions& options, RoundReport& repo
     }
     busy_since_ = std::min(busy_since_.value_or(round_start), round_start);
     MOLDAU_CO_TRY(next, co_await collect(options, report));
-    if (lists_segments_) MOLDAU_CO_CHECK(co_await find_foreign_segments(options, next, report));
     if (!options.is_still_writer()) co_return Outcome<>();
-    const std::int64_t sequence = co_await advance_sequence(options, next);
-    if (!options.is_still_writer()) co_return Outcome<>();
+    // Once more, because the packs may have taken long. The listing also confirms them.
+    MOLDAU_CO_CHECK(co_await check_store(options, report));
     const std::optional<DeletedSegmentsByTopic> deleted = options.deleted_segments();
     const GuardedClock::Reading time = options.read_clock();
     const runtime::TimePoint steady_now = session_.shard().now();
     const Timestamp now = time.earliest;
     const std::int64_t delay_ms = options.delete_delay_ms;
     next.writer = options.own_stamp();
-    next.writer->moved_at = moved_at_;
-    next.writer->started_at = started_at_;
     next.writer->renewal_ms = options.renewal_ms;
-    next.writer->sequence = sequence;
-    MOLDAU_CO_CHECK(co_await with_store(report, [&] { return read_series(delay_ms, now); }));
-    MOLDAU_CO_TRY(clones, judge_other_writers(options, report));
-    for (const WriterStamp& clone : clones) {
-        log::warn(
-            "a clone of this cluster at {} has written a backup; the clone stops writing once it sees this cluster's "
-            "next backup",
-            clone.address);
-        clone_writers_.insert(clone.incarnation);
-    }
-    name_own_history(options, next);
-    const Outcome<> stored =
-        co_await with_store(report, [&] { return store_backup(std::move(next), deleted, delay_ms, now, report); });
+    next.writer->sequence =
+        next_backup_id(stored_id_, std::max(options.read_id(), recorded_id_), session_.shard().random());
+    std::string text;
+    MOLDAU_CO_CHECK(co_await with_store(report, [&]() -> Result<> {
+        MOLDAU_TRY(encoded, finish_backup(std::move(next), deleted, delay_ms, now, report));
+        text = std::move(encoded);
+        return {};
+    }));
+    Outcome<> stored;
+    if (!text.empty()) stored = co_await store_backup(options, std::move(text), now, report);
     if (last_name_ && !time.is_trusted) trial_names_.try_emplace(*last_name_, steady_now);
-    if (last_name_ && std::exchange(is_fork_unstored_, false)) {
-        static_cast<void>(co_await advance_sequence(options, *last_));
-        // Until the metadata has followed, another writer takes that backup for one of another history.
-        report.has_more = report.has_more || owes_sequence_;
-    }
     // A restore in progress is no fault of the backups.
     if (stored && (!last_->defects.empty() || !last_->lagging_partitions().empty()))
         report.problem = fmt::format("the newest backup is incomplete: {}{}", last_->describe_lack(),
@@ -177,132 +155,52 @@ Task<Outcome<>> Writer::try_round(const RoundOptions& options, RoundReport& repo
     co_return stored ? removed : stored;
 }
 
-Task<Outcome<bool>> Writer::begin(const RoundOptions& options, RoundReport& report) {
-    MOLDAU_CO_CHECK(co_await with_store(report, [this] { return load_newest(); }));
-    const std::optional<WriterStamp> writer = last_->writer;
-    std::optional<Kinship> kinship = writer ? options.kinship_of(*writer) : Kinship::own;
-    if (kinship == Kinship::undecided) {
-        const runtime::TimePoint now = session_.shard().now();
-        undecided_since_ = undecided_since_.value_or(now);
-        if (!options.replaces_others && now - *undecided_since_ < max_wait_for_last_writer) {
-            last_.reset();
-            co_return client::failed(
-                client::FailureKind::other,
-                fmt::format("the newest backup is later than this cluster's metadata, as after a "
-                            "start from a copy of its disks; start broker {}, which has written it",
-                            writer->broker));
-        }
-        kinship = Kinship::other;
-    }
-    if (!kinship || (kinship == Kinship::other && !options.replaces_others)) {
-        last_.reset();
-        if (kinship) co_return found_original(*writer, report);
-        co_return client::failed(client::FailureKind::other, "this broker does not reach the controller");
-    }
-    clone_writers_ = last_->clone_writers;
-    sequence_ = options.read_sequence();
-    loaded_sequence_ = writer ? writer->sequence : 0;
-    started_at_ = options.read_clock().earliest;
-    const bool has_moved = kinship != Kinship::own && kinship != Kinship::ended;
-    moved_at_ = has_moved ? started_at_ : writer ? writer->moved_at : Timestamp(0);
-    co_return kinship == Kinship::replaced || kinship == Kinship::other;
-}
-
-void Writer::begin_new_history() {
-    log::warn(
-        "the newest backup is of another history of this cluster, as after its disks were put back from a copy. "
-        "All records are backed up again; earlier backups keep theirs for moldau.remote.delete.delay.ms");
-    forget_records(*last_);
-    other_history_ = std::exchange(last_->forked_at, series_.newest().value() + 1);
-    loaded_sequence_ = std::min(loaded_sequence_, INT64_MAX - sequence_step_of_fork) + sequence_step_of_fork;
-    lists_segments_ = is_fork_unstored_ = owes_sequence_ = true;
-}
-
-// It is written after the records were read and before their backup, so disks that have the sequence have the records.
-// A failure must not stop the backups: a controller of an earlier release rejects the setting.
-Task<std::int64_t> Writer::advance_sequence(const RoundOptions& options, const Backup& next) {
-    const auto has_new_content = [&] {
-        return next.topics != last_->topics || next.schemas != last_->schemas || next.declaration != last_->declaration;
-    };
-    if (!owes_sequence_) owes_sequence_ = co_await runtime::run_on_worker(&workers_, session_.shard(), has_new_content);
-    const std::int64_t known = options.read_sequence();
-    if (!owes_sequence_ && known >= sequence_) co_return sequence_;
-    const std::int64_t higher = std::min(std::max({known, sequence_, loaded_sequence_}), INT64_MAX - 1) + 1;
-    // Until the store has a backup of the new history, the low value in the metadata is the only evidence of the fork.
-    // That backup has the high one, so that the disks of the replaced history count as old from then on.
-    if (is_fork_unstored_) co_return higher;
-    owes_sequence_ = !co_await options.write_sequence(higher);
-    if (!owes_sequence_) sequence_ = higher;
-    co_return sequence_;
-}
-
-Outcome<std::vector<WriterStamp>> Writer::judge_other_writers(const RoundOptions& options, RoundReport& report) {
-    std::vector<WriterStamp> clones;
-    for (const auto& [incarnation, writer] : std::exchange(other_writers_, {})) {
-        const std::optional<Kinship> kinship = options.kinship_of(writer);
-        const bool is_judged = kinship && kinship != Kinship::undecided;
-        if (!is_judged) other_writers_.emplace(incarnation, writer);
-        if (!is_judged || kinship == Kinship::own) continue;
-        // An ended process may have had one backup under way.
-        const bool has_ended = kinship == Kinship::ended || kinship == Kinship::readdressed;
-        if (has_ended && late_writers_.insert(incarnation).second) continue;
-        if (std::pair(moved_at_, started_at_) > std::pair(writer.moved_at, writer.started_at))
-            return found_original(writer, report);
-        clones.push_back(writer);
-    }
-    return clones;
-}
-
-// The copiers are inherited only while the catalogue cannot list them, because the last backup may be a clone's.
-void Writer::name_own_history(const RoundOptions& options, Backup& next) const {
-    next.own_copies = options.list_own_copies();
-    if (!next.own_copies->is_complete && last_->own_copies) next.own_copies->copiers.add(last_->own_copies->copiers);
-    next.clone_writers = clone_writers_;
-    // A clone may have been declared the original.
-    next.clone_writers.erase(next.writer->incarnation);
-}
-
-// A copy is recorded before its upload, so the listing comes first.
-Task<Outcome<>> Writer::find_foreign_segments(const RoundOptions& options, Backup& next, RoundReport& report) {
-    StoredSegments stored;
-    MOLDAU_CO_CHECK(co_await with_store(report, [&]() -> Result<> {
-        MOLDAU_TRY(listed, list_segments(store_));
-        stored = std::move(listed);
+// The id is recorded after the records were read and before their backup, so disks that have the id have the records.
+Task<Outcome<>> Writer::store_backup(const RoundOptions& options, std::string text, Timestamp now,
+                                     RoundReport& report) {
+    std::int64_t& id = last_->writer->sequence;
+    MOLDAU_CO_TRY(is_recorded, co_await options.record_id(id));
+    if (is_recorded) recorded_id_ = id;
+    if (!is_recorded) id = stored_id_;
+    if (!options.is_still_writer()) co_return Outcome<>();
+    co_return co_await with_store(report, [&]() -> Result<> {
+        if (!is_recorded) text = write_backup(*last_);
+        // The clock of the former writer may be ahead.
+        const BackupName name{owner_, std::max(now, series_.newest().value_or(no_timestamp) + 1)};
+        MOLDAU_CHECK(put_and_read_back(text, name, report));
+        series_.add(name.time, &*last_);
+        last_name_ = name.time;
+        stored_id_ = std::max(stored_id_, id);
         return {};
-    }));
-    if (!options.deleted_segments())
-        co_return client::failed(client::FailureKind::other, "the catalogue is not read yet");
-    bool has_changed = false;
-    for (const auto& [name, objects] : stored) {
-        const auto topic = next.topics.find(name.topic);
-        if (topic == next.topics.end() || topic->second.id != name.topic_id) continue;
-        std::map<Uuid, Timestamp>& foreign = topic->second.foreign_segments;
-        if (options.may_be_own(name) ? foreign.erase(name.id) > 0 : foreign.emplace(name.id, other_history_).second)
-            has_changed = true;
-    }
-    // This broker's catalogue may lag, so the next round checks what this one has found.
-    lists_segments_ = has_changed;
-    co_return Outcome<>();
+    });
 }
 
 // The order makes the backup consistent. A record is deleted after its group has committed, and is committed before.
 // So the starts of the logs are read before the offsets of the groups, and their ends afterwards.
 Task<Outcome<Backup>> Writer::collect(const RoundOptions& options, RoundReport& report) {
-    Backup next{.cluster_id = cluster_id_, .forked_at = last_->forked_at, .topic_defaults = options.topic_defaults};
+    Backup next{.cluster_id = cluster_id_, .packs = last_->packs, .topic_defaults = options.topic_defaults};
     MOLDAU_CO_TRY(cluster, co_await reader_->read_topics(options, next));
-    RecordRound records(session_, owner_, cluster, options, *last_, next);
-    const bool has_surveyed_all = co_await records.survey(!has_compared_);
+    const auto deadline = [&] { return runtime::after(session_.shard().now(), options.time_for_packs); };
+    RecordRound records(session_, owner_, options, next);
+    records.add_topics(cluster, *last_);
+    const bool has_surveyed_topics = co_await records.survey(!has_compared_);
     co_await reader_->read_groups(cluster, *last_, next);
     if (records.holds_records()) {
         co_await reader_->await_commits(cluster, next);
-        co_await records.write_packs(runtime::after(session_.shard().now(), options.time_for_packs), *busy_since_);
+        co_await records.write_packs(deadline(), *busy_since_);
     }
+    // After the survey, so that it names each segment that the backup counts on.
+    RecordRound catalogue(session_, owner_, options, next);
+    if (options.lists_segments) catalogue.add_catalogue(cluster, *last_);
+    const bool has_surveyed_catalogue = co_await catalogue.survey(!has_compared_);
+    co_await catalogue.write_packs(deadline(), *busy_since_);
     // Last, so that it has the schema of each record.
     co_await reader_->read_schemas(*last_, next);
     co_await reader_->drop_deleted_topics(*last_, next);
-    has_compared_ = has_compared_ || (has_surveyed_all && last_name_);
-    report.has_more = records.has_more();
-    report.problem = records.problem().empty() ? reader_->problem() : records.problem();
+    has_compared_ = has_compared_ || (has_surveyed_topics && has_surveyed_catalogue && last_name_);
+    report.has_more = records.has_more() || catalogue.has_more();
+    report.problem = records.problem().empty() ? catalogue.problem() : records.problem();
+    if (report.problem.empty()) report.problem = reader_->problem();
     co_return next;
 }
 
@@ -312,17 +210,13 @@ Result<OwnObjects> Writer::list_objects() const {
     return listed;
 }
 
-Result<> Writer::load_newest() {
-    MOLDAU_TRY(listed, list_objects());
-    series_.take_listing(listed.backups);
-    for (auto time = listed.backups.rbegin(); time != listed.backups.rend() && !last_; ++time) {
-        Result<Backup> backup = read_backup(store_, {owner_, *time});
-        if (!backup && !is_of_one_object(backup.error())) return std::unexpected(backup.error());
-        series_.add(*time, backup ? &*backup : nullptr);
-        if (backup) last_ = std::move(*backup);
-    }
-    if (!last_) last_.emplace();
-    return {};
+Result<std::optional<Backup>> Writer::add_to_series(Timestamp time) {
+    Result<Backup> backup = read_backup(store_, {owner_, time});
+    if (!backup && !is_of_one_object(backup.error())) return std::unexpected(backup.error());
+    series_.add(time, backup ? &*backup : nullptr);
+    if (!backup) return std::nullopt;
+    if (backup->writer) stored_id_ = std::max(stored_id_, backup->writer->sequence);
+    return std::optional(std::move(*backup));
 }
 
 Result<> Writer::correct_names(Timestamp now, runtime::TimePoint steady_now) {
@@ -335,7 +229,7 @@ Result<> Writer::correct_names(Timestamp now, runtime::TimePoint steady_now) {
     if (std::ranges::none_of(trial_names_ | std::views::keys, is_wrong)) return {};
     MOLDAU_TRY(listed, list_objects());
     std::map<Timestamp, Timestamp> corrections;
-    // A backup stays after its predecessors, which may be those of a clone or of a writer whose clock is ahead.
+    // A backup stays after its predecessors, which may be those of a writer whose clock is ahead.
     Timestamp previous = no_timestamp;
     for (const Timestamp time : listed.backups) {
         Timestamp right = trial_names_.contains(time) ? std::max(right_time(time), previous + 1) : time;
@@ -362,31 +256,23 @@ Result<> Writer::correct_names(Timestamp now, runtime::TimePoint steady_now) {
 Result<> Writer::read_additions() {
     MOLDAU_TRY(listed, list_objects());
     stored_packs_ = listed.packs;
+    for (auto time = listed.backups.rbegin(); !last_ && time != listed.backups.rend(); ++time) {
+        MOLDAU_TRY(newest, add_to_series(*time));
+        last_ = std::move(newest);
+    }
+    if (!last_) last_.emplace();
     // An older unknown backup may be one that this writer has failed to remove.
     const Timestamp known_until = series_.newest().value_or(no_timestamp);
-    for (const Timestamp time : listed.backups) {
-        if (series_.contains(time) || (time < known_until && time != *listed.backups.rbegin())) continue;
-        const Result<Backup> added = read_backup(store_, {owner_, time});
-        if (!added && !is_of_one_object(added.error())) return std::unexpected(added.error());
-        if (added && added->writer) other_writers_.insert_or_assign(added->writer->incarnation, *added->writer);
-        series_.add(time, added ? &*added : nullptr);
-    }
+    for (const Timestamp time : listed.backups)
+        if (!series_.contains(time) && (time > known_until || time == *listed.backups.rbegin()))
+            MOLDAU_CHECK(add_to_series(time));
     series_.take_listing(listed.backups);
     return {};
 }
 
-Result<> Writer::read_series(std::int64_t delay_ms, Timestamp now) {
-    MOLDAU_CHECK(read_additions());
-    while (const auto time = series_.next_to_read(now, delay_ms)) {
-        const Result<Backup> earlier = read_backup(store_, {owner_, *time});
-        if (!earlier && !is_of_one_object(earlier.error())) return std::unexpected(earlier.error());
-        series_.add(*time, earlier ? &*earlier : nullptr);
-    }
-    return {};
-}
-
-Result<> Writer::store_backup(Backup next, const std::optional<DeletedSegmentsByTopic>& deleted, std::int64_t delay_ms,
-                              Timestamp now, RoundReport& report) {
+Result<std::string> Writer::finish_backup(Backup next, const std::optional<DeletedSegmentsByTopic>& deleted,
+                                          std::int64_t delay_ms, Timestamp now, RoundReport& report) {
+    while (const auto time = series_.next_to_read(now, delay_ms)) MOLDAU_CHECK(add_to_series(*time));
     if (!last_name_ || !last_->defects.empty() || next.declaration != last_->declaration) check_declaration(next);
     if (compare_packs(next, stored_packs_))
         report.problem =
@@ -399,20 +285,14 @@ Result<> Writer::store_backup(Backup next, const std::optional<DeletedSegmentsBy
         leave_out_largest(next, text.size() - max_backup_bytes);
         text = write_backup(next);
     }
-    // The stamp alone is no reason for another backup, unless its sequence has risen.
-    const bool has_same_sequence = last_->writer && last_->writer->sequence == next.writer->sequence;
+    // The stamp alone is no reason for another backup.
     last_->writer = next.writer;
     const std::int64_t renewal_ms = next.writer->renewal_ms;
     const bool is_recent = last_name_ && (renewal_ms == 0 || now - *last_name_ < renewal_ms);
-    if (is_recent && has_same_sequence && last_name_ == series_.newest() && next == *last_) return {};
+    if (is_recent && last_name_ == series_.newest() && next == *last_) return std::string();
     last_ = std::move(next);
     last_name_.reset();
-    // The clock of the former writer may be ahead.
-    const BackupName name{owner_, std::max(now, series_.newest().value_or(no_timestamp) + 1)};
-    MOLDAU_CHECK(put_and_read_back(text, name, report));
-    series_.add(name.time, &*last_);
-    last_name_ = name.time;
-    return {};
+    return text;
 }
 
 Result<> Writer::put_and_read_back(const std::string& text, const BackupName& name, RoundReport& report) {

@@ -74,9 +74,6 @@ void add_restore_options(CLI::App& command, RemoteCommand& asked) {
         "If segments are missing, restore the records after the last gap instead of those before the first gap");
     command.add_flag("--accept-loss", asked.accepts_loss,
                      "Restore even if the backup is incomplete or damaged; the plan lists what is lost");
-    command.add_flag("--accept-unconfirmed", asked.accepts_unconfirmed,
-                     "Also restore segments from brokers that restarted after the last backup. Use it only if no clone "
-                     "of the cluster has used the store");
     command.add_flag("--execute", asked.executes, "Restore; without it, only show what would be restored");
     add_wait(command, asked.wait, "How long the replicas may take for each step (default 10m)");
 }
@@ -128,6 +125,16 @@ void define_remote(CLI::App& root, Plan& plan) {
         RemoteCommand::Verb::forget, "forget",
         "Delete from the store the backups and segments of a cluster that no longer exists",
         "The command connects to a running cluster that uses the same store. It never removes that cluster's objects.");
+
+    const auto asked = std::make_shared<RemoteCommand>(RemoteCommand::Verb::new_generation);
+    CLI::App& command = *group.add_subcommand(
+        "new-generation", "Let a cluster that is locked out of its store continue with backups of its own");
+    command.add_flag("--execute", asked->executes, "Begin the generation; without it, only show what would happen");
+    add_connect_options(command, plan);
+    command.footer(
+        "A cluster is locked out when another copy of its disks has written a later backup. The command deletes\n"
+        "nothing, and needs AlterConfigs on the cluster.\n\nExamples:\n  moldau remote new-generation --execute");
+    command.callback([asked, &plan] { plan.command = *asked; });
 }
 
 }  // namespace moldau::cli

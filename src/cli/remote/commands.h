@@ -14,6 +14,7 @@ ExitCode remote_list(Environment& environment, const RemoteCommand& asked, Outpu
 ExitCode remote_verify(Environment& environment, const RemoteCommand& asked, OutputFormat output);
 
 CommandTask remote_forget(const Context& context, const RemoteCommand& asked);
+CommandTask remote_new_generation(const Context& context, const RemoteCommand& asked);
 CommandTask remote_orphans(const Context& context, const RemoteCommand& asked);
 CommandTask remote_restore(const Context& context, const RemoteCommand& asked);
 

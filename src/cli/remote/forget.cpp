@@ -78,14 +78,15 @@ runtime::Task<Outcome<>> forget_cluster(const Context& context, const RemoteComm
     CLI_CO_CHECK(co_await refresh_all_topics(context.session));
     std::set<TopicId> live_topics;
     for (const auto& [name, topic] : context.session.cluster().topics) live_topics.insert(topic.id);
-    if (live_topics.contains(*owner))
+    CLI_CO_TRY(live_owner, co_await backup::fetch_owner(context.session));
+    if (*owner == live_owner)
         co_return failed(FailureKind::invalid,
                          fmt::format("{} is the cluster that this command is connected to", *owner));
     const auto beside = [&context](auto work) {
         return runtime::run_blocking(context.world.disk, context.world.shard, work);
     };
     const Result<Forgetting> plan =
-        co_await beside([&] { return backup::plan_forgetting(*asked.store, *owner, live_topics); });
+        co_await beside([&] { return backup::plan_forgetting(*asked.store, *owner, live_owner, live_topics); });
     if (!plan)
         co_return failed(plan.error().code == Errc::not_found ? FailureKind::not_found : FailureKind::other,
                          plan.error().message);
@@ -121,8 +122,11 @@ runtime::Task<Outcome<>> forget_cluster(const Context& context, const RemoteComm
             "their ids to other schemas, restore that backup into a cluster without schemas",
             name.text()));
     if (!last_copies.empty())
-        losses.push_back(fmt::format("{} records that no other cluster's newest backup has, such as '{}'",
-                                     counted(last_copies.size(), "topic has", "topics have"), last_copies.front()));
+        losses.push_back(fmt::format(
+            "{0} records that no other cluster's newest backup has, such as '{1}'. To keep them, first run 'moldau "
+            "remote restore --config FILE --topics {1} --as NEW_NAME --backup={2} --execute', and wait for the next "
+            "backup",
+            counted(last_copies.size(), "topic has", "topics have"), last_copies.front(), *owner));
     if (with_deleted_records > 0)
         context.note(
             "moldau: records that retention or a trim had deleted from {} will no longer be restorable "

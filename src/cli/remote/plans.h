@@ -16,7 +16,7 @@ namespace moldau::cli {
 struct RemoteStore;
 
 struct RemoteCommand {
-    enum class Verb : std::uint8_t { check, list, orphans, restore, verify, forget };
+    enum class Verb : std::uint8_t { check, list, orphans, restore, verify, forget, new_generation };
     Verb verb = Verb::check;
     std::string config{};
     std::vector<std::string> topics{};  ///< names and patterns; none: all
@@ -29,7 +29,6 @@ struct RemoteCommand {
     std::vector<std::pair<std::string, std::string>> settings{};
     bool begins_after_gaps = false;
     bool accepts_loss = false;
-    bool accepts_unconfirmed = false;
     bool executes = false;
     std::optional<runtime::Duration> wait{};
     std::shared_ptr<const RemoteStore> store{};  ///< opened before the command runs

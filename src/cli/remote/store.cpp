@@ -31,6 +31,7 @@ Result<RemoteStore> open_store_of(Environment& environment, const std::string& t
 }  // namespace
 
 Outcome<> open_remote_store(Environment& environment, RemoteCommand& asked) {
+    if (asked.verb == RemoteCommand::Verb::new_generation) return {};
     const security::Host host = make_security_host();
     const Result<std::string> text = host.read_file(asked.config);
     if (!text) return std::unexpected(failure_of(text.error()));

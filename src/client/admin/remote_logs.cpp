@@ -20,6 +20,7 @@ Task<bool> add_remote_report(Session& session, const protocol::DescribeRemoteLog
     const auto answer = co_await session.call(request, options);
     if (!answer || answer->message.error_code != protocol::ErrorCode::none) co_return false;
     const protocol::DescribeRemoteLogsResponse& report = answer->message;
+    if (report.is_locked_out) overview.is_locked_out = true;
     if (!report.backup_obstacle.empty()) {
         overview.backup_obstacles[broker] = report.backup_obstacle.str();
     } else if (report.backup_failing_ms > overview.backup_failing_ms) {
@@ -122,7 +123,13 @@ std::vector<Problem> find_remote_problems(const RemoteOverview& overview) {
             {.kind = "remote-backup-omission",
              .message = fmt::format("The backup has reached its size limit, so {}.", visible(overview.backup_omission)),
              .remedy = "Everything else is backed up. Delete these groups or schemas if nobody needs them."});
-    if (overview.backup_failing_ms >= max_healthy_failing_ms)
+    if (overview.is_locked_out)
+        problems.push_back(
+            {.kind = "remote-locked-out",
+             .message = "The store has a later backup from another copy of this cluster's disks, so this cluster "
+                        "writes and removes nothing there. It has no new backups, and tiered topics fill the disks.",
+             .remedy = "Run 'moldau remote new-generation'. See 'Copies of disks' in docs/operating/backup.md."});
+    else if (overview.backup_failing_ms >= max_healthy_failing_ms)
         problems.push_back(
             {.kind = "remote-backup",
              .message =

@@ -43,6 +43,23 @@ std::map<std::string, std::string> topic_defaults_in(const metadata::ConfigView&
     return defaults;
 }
 
+client::ConfigEntity catalogue_entity() {
+    return {client::ConfigEntity::Kind::topic, std::string(metadata::remote_metadata_topic)};
+}
+
+client::ConfigEntity cluster_entity() {
+    return {client::ConfigEntity::Kind::broker, ""};
+}
+
+/// Returns false while a broker without a store, or one of Apache Kafka, leads a partition of the catalogue.
+bool can_pack_catalogue(const metadata::Image& image) {
+    const metadata::TopicPtr topic = image.find_topic(metadata::remote_metadata_topic);
+    return topic && std::ranges::all_of(topic->partitions, [&image](const auto& each) {
+               const metadata::BrokerRegistration* leader = image.brokers.find(each.second.leader);
+               return leader == nullptr || announces(leader->features, metadata::tiering_feature);
+           });
+}
+
 std::string address_of(const metadata::BrokerRegistration& broker) {
     return broker.endpoints.empty() ? ""
                                     : to_text(runtime::Endpoint{broker.endpoints[0].host, broker.endpoints[0].port});
@@ -110,7 +127,7 @@ std::optional<TopicId> Backups::find_owner() const {
     const metadata::Image& image = *node_.view(shard_).image;
     const metadata::TopicPtr topic = image.find_topic(metadata::remote_metadata_topic);
     if (!topic || !background::has_duty(image, node_.options().id, metadata::tiering_feature)) return std::nullopt;
-    return topic->id;
+    return backup::owner_of(topic->id, metadata::backup_generation(image));
 }
 
 Task<void> Backups::run() {
@@ -149,7 +166,7 @@ void Backups::take_report(backup::RoundReport report) {
     if (report.problem.empty()) {
         if (failing_since_ && writer_ && writes_backups_) log::info("the backup to remote storage is complete again");
         failing_since_.reset();
-    } else if (!failing_since_ || (report.is_clone && !report_.is_clone)) {
+    } else if (!failing_since_ || (report.is_locked_out && !report_.is_locked_out)) {
         if (!failing_since_)
             failing_since_ = std::min(shard_.now() - runtime::duration_of_ms(report.overdue_ms), overdue_at_);
         log::warn("the backup to remote storage waits: {}", report.problem);
@@ -160,72 +177,66 @@ void Backups::take_report(backup::RoundReport report) {
     report_ = std::move(report);
 }
 
-// The setting lets all brokers of a clone stop copying and removing segments, also after a restart.
+// The setting lets all brokers stop copying and removing segments, also after a restart.
 Task<backup::RoundReport> Backups::run_round(TopicId owner) {
-    const std::string key(metadata::clone_key);
-    const client::ConfigEntity cluster{client::ConfigEntity::Kind::broker, ""};
-    const std::optional<std::string> setting = node_.config(*node_.view(shard_).image).broker_value(key);
-    const bool replaces_others = setting && !metadata::parse_boolean(*setting);
-    if (replaces_others) original_.clear();
-    // The setting stays until this cluster has written the newest backup.
-    if (replaces_others && !writes_backups_) co_return backup::RoundReport();
-    if (replaces_others || (!setting && original_.empty())) {
-        Task<backup::RoundReport> round =
-            writes_backups_ ? write_backup(owner, replaces_others) : watch_for_original(owner);
-        backup::RoundReport report = co_await std::move(round);
-        // After a failure the next round tries again.
-        if (replaces_others && report.problem.empty())
-            static_cast<void>(co_await client::change_configs(client_.session, cluster, {}, std::vector{key}, false));
+    const auto image = node_.view(shard_).image;
+    const std::string* lockout = metadata::find_lockout(*image);
+    backup::RoundReport report;
+    if (lockout == nullptr) {
+        if (!writer_) {
+            const RemoteOptions& options = bucket_.options();
+            writer_.emplace(client_.session, backup::Store{&options.store, options.key_prefix}, options.requests, owner,
+                            node_.cluster_id());
+            if (writes_backups_) log::info("this broker writes the backups of the cluster, as {}", owner);
+        }
+        if (writes_backups_)
+            report = co_await writer_->run_round(round_options(owner));
+        else if (metadata::has_written_backups(*image, owner))
+            report.is_locked_out = co_await writer_->watch(round_options(owner));
         if (report.has_stored) co_await record_owner(owner);
-        if (!report.is_clone) co_return report;
-        original_ = report.problem;
+        if (!report.is_locked_out) co_return report;
+        // After a failure the next round tries again.
+        const client::KeyValues mark{{std::string(metadata::clone_key), "true"}};
+        static_cast<void>(co_await client::change_configs(client_.session, cluster_entity(), mark, {}, false));
     }
     writer_.reset();
-    const client::KeyValues mark{{key, "true"}};
-    if (!setting || replaces_others)
-        static_cast<void>(co_await client::change_configs(client_.session, cluster, mark, {}, false));
+    if (lockout != nullptr && !metadata::parse_boolean(*lockout)) {
+        const client::Outcome<> begun = co_await begin_generation();
+        if (!begun) report.problem = "the new generation cannot begin: " + begun.error().message;
+        co_return report;
+    }
     co_return backup::RoundReport{
-        .problem = fmt::format(
-            "{}, so this one is a clone, and writes and removes nothing in the store. If that "
-            "cluster is gone for good, or once this one has a copy of the store for itself, run 'moldau config "
-            "alter --brokers --add {}=false'. Records that only the other cluster has backed up are then deleted "
-            "from this cluster's store after moldau.remote.delete.delay.ms, so restore them first if you need them "
-            "(docs/operating/backup.md)",
-            original_.empty() ? "another cluster has written backups under the same owner" : original_, key),
-        .is_clone = true};
+        .problem =
+            "another copy of this cluster's disks has written a later backup, so this cluster is locked out of the "
+            "store, and writes and removes nothing there. 'moldau remote new-generation' lets it continue; see 'Copies "
+            "of disks' in docs/operating/backup.md",
+        .is_locked_out = true};
+}
+
+// The generation comes first, so that no broker writes under the former owner.
+Task<client::Outcome<>> Backups::begin_generation() {
+    const std::uint64_t number = 1 + shard_.random().below(INT64_MAX);
+    const client::KeyValues generation{{std::string(metadata::backup_generation_key), fmt::to_string(number)}};
+    MOLDAU_CO_CHECK(co_await client::change_configs(client_.session, catalogue_entity(), generation, {}, false));
+    const std::vector mark{std::string(metadata::clone_key)};
+    MOLDAU_CO_CHECK(co_await client::change_configs(client_.session, cluster_entity(), {}, mark, false));
+    log::info("the cluster continues in a new generation of backups");
+    co_return client::Outcome<>();
 }
 
 Task<void> Backups::record_owner(TopicId owner) {
     if (metadata::has_written_backups(*node_.view(shard_).image, owner)) co_return;
-    const client::ConfigEntity cluster{client::ConfigEntity::Kind::broker, ""};
     const client::KeyValues setting{{std::string(metadata::backup_owner_key), owner.to_string()}};
-    // A controller of an earlier release rejects the setting. The next round tries again.
-    static_cast<void>(co_await client::change_configs(client_.session, cluster, setting, {}, false));
+    // After a failure the next round tries again.
+    static_cast<void>(co_await client::change_configs(client_.session, cluster_entity(), setting, {}, false));
 }
 
-Task<bool> Backups::record_sequence(std::int64_t sequence) {
-    const client::ConfigEntity topic{client::ConfigEntity::Kind::topic, std::string(metadata::remote_metadata_topic)};
-    const client::KeyValues setting{{std::string(metadata::backup_sequence_key), fmt::to_string(sequence)}};
-    const client::Outcome<> done = co_await client::change_configs(client_.session, topic, setting, {}, false);
-    if (!std::exchange(has_sequence_failed_, !done) && !done)
-        log::info("the backups continue without raising {}: {}", metadata::backup_sequence_key, done.error().message);
-    co_return done.has_value();
-}
-
-std::optional<backup::Kinship> Backups::kinship_of(const backup::WriterStamp& writer) const {
-    if (node_.lacks_lease(shard_)) return std::nullopt;
-    const metadata::Image& image = *node_.view(shard_).image;
-    const bool is_ahead = writer.sequence > metadata::backup_sequence(image);
-    const metadata::BrokerRegistration* broker = image.brokers.find(writer.broker);
-    if (broker == nullptr) return is_ahead ? backup::Kinship::other : backup::Kinship::ended;
-    if (broker->incarnation_id == writer.incarnation)
-        return is_ahead ? backup::Kinship::undecided : backup::Kinship::own;
-    // A broker's epoch is the offset of its registration. In one history a later process has a later one.
-    const bool is_own = !is_ahead && broker->epoch.value() > writer.metadata_offset.value();
-    if (address_of(*broker) != writer.address) return is_own ? backup::Kinship::readdressed : backup::Kinship::other;
-    if (is_own) return backup::Kinship::ended;
-    // Until the broker has started in a copy of the cluster, its registration has the original's address.
-    return broker->fenced ? backup::Kinship::undecided : backup::Kinship::replaced;
+Task<client::Outcome<bool>> Backups::record_id(std::int64_t id) {
+    const client::KeyValues setting{{std::string(metadata::backup_sequence_key), fmt::to_string(id)}};
+    client::Outcome<> done = co_await client::change_configs(client_.session, catalogue_entity(), setting, {}, false);
+    if (done || done.error().message.contains("Unknown topic config")) co_return done.has_value();
+    done.error().message = "the backup's id cannot be recorded: " + done.error().message;
+    co_return std::unexpected(done.error());
 }
 
 backup::WriterStamp Backups::own_stamp() const {
@@ -235,37 +246,7 @@ backup::WriterStamp Backups::own_stamp() const {
     return {broker->id, broker->incarnation_id, image.provenance.last_offset, address_of(*broker)};
 }
 
-// A running broker goes on copying after this backup. An ended one may live on in another copy of the cluster.
-backup::OwnCopies Backups::list_own_copies() const {
-    backup::OwnCopies own{feed_.copiers(), feed_.is_loaded() && !node_.lacks_lease(shard_)};
-    for (const auto& [id, broker] : node_.view(shard_).image->brokers)
-        if (!broker.fenced) own.copiers.add_process(broker.incarnation_id);
-    return own;
-}
-
-void Backups::open_writer(TopicId owner) {
-    const RemoteOptions& options = bucket_.options();
-    writer_.emplace(client_.session, backup::Store{&options.store, options.key_prefix}, options.requests, owner,
-                    node_.cluster_id());
-}
-
-Task<backup::RoundReport> Backups::write_backup(TopicId owner, bool replaces_others) {
-    if (!writer_) {
-        open_writer(owner);
-        log::info("this broker writes the backups of the cluster, as {}", owner);
-    }
-    return writer_->run_round(round_options(owner, replaces_others));
-}
-
-Task<backup::RoundReport> Backups::watch_for_original(TopicId owner) {
-    // Only backups show an original.
-    if (!metadata::has_written_backups(*node_.view(shard_).image, owner)) co_return backup::RoundReport();
-    if (!writer_) open_writer(owner);
-    const std::optional<std::string> original = co_await writer_->watch_for_original(round_options(owner, false));
-    co_return backup::RoundReport{.problem = original.value_or(""), .is_clone = original.has_value()};
-}
-
-backup::RoundOptions Backups::round_options(TopicId owner, bool replaces_others) {
+backup::RoundOptions Backups::round_options(TopicId owner) {
     const std::int64_t delay_ms = metadata::parse_integer(
         node_.config(*node_.view(shard_).image).broker_value("moldau.remote.delete.delay.ms").value_or(""));
     const auto list_topics = [this] {
@@ -281,12 +262,9 @@ backup::RoundOptions Backups::round_options(TopicId owner, bool replaces_others)
             .time_for_packs = time_for_packs(interval_),
             .read_clock = [this] { return feed_.read_clock(); },
             .own_stamp = [this] { return own_stamp(); },
-            .kinship_of = [this](const backup::WriterStamp& writer) { return kinship_of(writer); },
-            .may_be_own = [this](const tiering::SegmentName& segment) { return feed_.may_know(segment); },
-            .list_own_copies = [this] { return list_own_copies(); },
-            .read_sequence = [this] { return metadata::backup_sequence(*node_.view(shard_).image); },
-            .write_sequence = [this](std::int64_t sequence) { return record_sequence(sequence); },
-            .replaces_others = replaces_others,
+            .read_id = [this] { return metadata::backup_sequence(*node_.view(shard_).image); },
+            .record_id = [this](std::int64_t id) { return record_id(id); },
+            .lists_segments = can_pack_catalogue(*node_.view(shard_).image),
             .expects_backups = metadata::has_written_backups(*node_.view(shard_).image, owner),
             .renewal_ms = std::max(interval_ * intervals_per_renewal, shortest_renewal) / std::chrono::milliseconds(1),
             .topic_defaults = topic_defaults_in(node_.config(*node_.view(shard_).image))};

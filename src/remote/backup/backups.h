@@ -47,16 +47,12 @@ class Backups {
     bool owes_backups() const;
     /// Sets metadata::backup_owner_key.
     runtime::Task<void> record_owner(TopicId owner);
-    /// Sets metadata::backup_sequence_key. Returns whether it has.
-    runtime::Task<bool> record_sequence(std::int64_t sequence);
-    runtime::Task<backup::RoundReport> write_backup(TopicId owner, bool replaces_others);
-    /// A round without a backup. Its report has a problem only if this cluster is a clone.
-    runtime::Task<backup::RoundReport> watch_for_original(TopicId owner);
-    void open_writer(TopicId owner);
-    backup::RoundOptions round_options(TopicId owner, bool replaces_others);
-    std::optional<backup::Kinship> kinship_of(const backup::WriterStamp& writer) const;
+    /// As backup::RoundOptions::record_id.
+    runtime::Task<client::Outcome<bool>> record_id(std::int64_t id);
+    /// Ends a lockout.
+    runtime::Task<client::Outcome<>> begin_generation();
+    backup::RoundOptions round_options(TopicId owner);
     backup::WriterStamp own_stamp() const;
-    backup::OwnCopies list_own_copies() const;
     backup::TopicRule rule_of(const std::string& topic) const;
     std::optional<backup::DeletedSegmentsByTopic> deleted_segments() const;
     void take_report(backup::RoundReport report);
@@ -65,7 +61,7 @@ class Backups {
     const node::Node& node_;
     Feed& feed_;
     Bucket& bucket_;
-    const bool writes_backups_;  ///< otherwise the rounds only find out whether this cluster is a clone
+    const bool writes_backups_;  ///< otherwise the rounds only find out whether this cluster is locked out
     const runtime::Duration interval_;
     const runtime::TimePoint started_at_ = shard_.now();
     background::OwnClient client_;
@@ -74,8 +70,6 @@ class Backups {
     std::optional<runtime::TimePoint> failing_since_;
     runtime::TimePoint overdue_at_ = runtime::never;  ///< of the round in progress
     bool has_changes_ = false;
-    bool has_sequence_failed_ = false;  ///< at the last attempt
-    std::string original_;              ///< names the cluster that this one has found itself a clone of
     background::Scheduler scheduler_{shard_};
 };
 

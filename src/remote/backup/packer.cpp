@@ -5,6 +5,7 @@
 #include <moldau/backup/names.h>
 #include <moldau/base/crc32c.h>
 #include <moldau/metadata/tiered_topics.h>
+#include <moldau/metadata/topic_name.h>
 #include <moldau/runtime/by_shard.h>
 #include <moldau/storage/stored_batch.h>
 
@@ -128,7 +129,7 @@ class PartitionPacker {
         return ErrorCode::none;
     }
 
-    /// Disks that were put back from a copy use their leader epochs again.
+    /// Copies of a cluster's disks use the same leader epochs.
     Task<bool> has_other_records() {
         if (wanted_.end <= log_.local_start()) co_return false;
         const Result<storage::LogSlice> slice =
@@ -207,7 +208,13 @@ Task<PackResponse> Packer::serve(const protocol::BackUpRecordsRequest& request) 
     const bool packs = request.pack_time != no_timestamp;
     Pack pack;
     if (packs) {
-        if (!co_await await_throttle())
+        // A backlog of segments must not keep the backups from naming those that are copied.
+        const metadata::TopicPtr catalogue = node_.view(shard_).image->find_topic(metadata::remote_metadata_topic);
+        bool may_upload = catalogue && std::ranges::all_of(request.partitions, [&catalogue](const Wanted& each) {
+                              return each.topic_id == catalogue->id;
+                          });
+        if (!may_upload) may_upload = co_await await_throttle();
+        if (!may_upload)
             co_return pack_error(ErrorCode::throttling_quota_exceeded,
                                  "its uploads exceed remote.log.manager.copy.max.bytes.per.second");
         if (std::exchange(is_packing_, true))

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <ranges>
 
+#include <moldau/backup/names.h>
 #include <moldau/base/log.h>
 #include <moldau/client/partitioner.h>
 #include <moldau/metadata/tiered_topics.h>
@@ -207,15 +208,8 @@ std::vector<const tiering::Deletions*> Feed::deletions(bool only_led) const {
     return deletions;
 }
 
-bool Feed::may_know(const tiering::SegmentName& segment) const {
-    const tiering::PartitionKey key{segment.topic_id, segment.partition};
-    return !is_loaded(key) || parts_[part_of(key)].catalogue.segments().contains(segment.id);
-}
-
-tiering::Copiers Feed::copiers() const {
-    tiering::Copiers copiers;
-    for (const tiering::Catalogue* catalogue : loaded_catalogues(false)) copiers.add(catalogue->copiers());
-    return copiers;
+TopicId Feed::owner() const {
+    return backup::owner_of(topic_id_, metadata::backup_generation(*node_.view(shard_).image));
 }
 
 backup::GuardedClock::Reading Feed::read_clock() {

@@ -61,15 +61,11 @@ class Feed {
     /// Returns true if the copy was finished, and awaits its removal. Errors: would_block.
     Result<bool> is_retained(const tiering::RemoteSegment& segment) const;
 
-    /// Returns false for a segment that the loaded catalogue lacks in every state.
-    bool may_know(const tiering::SegmentName& segment) const;
-    /// Returns the copiers of the loaded segments, in every state.
-    tiering::Copiers copiers() const;
     /// Returns the time for deletions: they are dated by the latest, and fall due by the earliest.
     backup::GuardedClock::Reading read_clock();
 
-    /// Returns the id of the topic, which identifies the cluster in the store.
-    TopicId owner() const { return topic_id_; }
+    /// Returns the id that identifies the cluster and its generation in the store.
+    TopicId owner() const;
 
     /// Commits a change, and returns the copies once they show it or its rejection. Errors: would_block; the record
     /// may then be committed later.

@@ -47,7 +47,7 @@ std::uint64_t Remover::pending_bytes() const {
 std::vector<Remover::Batch> Remover::due_batches() const {
     std::vector<Batch> batches;
     const backup::GuardedClock::Reading time = feed_.read_clock();
-    if (!time.is_trusted || bucket_.is_of_other_cluster()) return batches;
+    if (!time.is_trusted || bucket_.is_locked_out()) return batches;
     for (const tiering::Deletions* deletions : feed_.deletions(true))
         if (Batch due = deletions->due(time.earliest, delay_ms_, removals_in_batch); !due.empty())
             batches.push_back(std::move(due));
@@ -58,8 +58,10 @@ Task<void> Remover::run() {
     std::string problem;
     for (runtime::Backoff backoff(first_removal_backoff); !scheduler_.is_stopped();) {
         const std::int64_t delay_ms = delay_ms_;
-        const std::vector<Batch> batches = due_batches();
+        std::vector<Batch> batches = due_batches();
         Result<> outcome;
+        if (!batches.empty()) outcome = co_await confirm_sole_generation();
+        if (!outcome) batches.clear();
         const auto finds_nothing = [&outcome] { return !outcome && outcome.error().code == Errc::not_found; };
         for (const Batch& batch : batches) {
             if (scheduler_.is_stopped() || delay_ms_ != delay_ms || finds_nothing()) break;
@@ -88,7 +90,8 @@ Task<void> Remover::tidy_daily() {
         // The search visits every file of the store, and would slow down the reading of the catalogue at a start.
         const bool was_loaded = feed_.is_loaded();
         co_await scheduler_.wait(runtime::after(shard_.now(), interval_));
-        if (scheduler_.is_stopped() || !was_loaded || !feed_.leads_first_partition()) continue;
+        if (scheduler_.is_stopped() || !was_loaded || !feed_.leads_first_partition() || bucket_.is_locked_out())
+            continue;
         const Timestamp limit = shard_.clock().wall_time() - temporary_lifetime / std::chrono::milliseconds(1);
         const Result<std::size_t> count = co_await bucket_.remove_temporary(shard_, limit);
         if (scheduler_.is_stopped()) break;
@@ -97,6 +100,14 @@ Task<void> Remover::tidy_daily() {
             log::info("removed {} of killed writers from the store", counted(*count, "temporary file"));
         co_await scheduler_.wait(shard_.now() + temporary_lifetime);
     }
+}
+
+Task<Result<>> Remover::confirm_sole_generation() {
+    MOLDAU_CO_TRY(other, co_await bucket_.find_other_generation(shard_, feed_.owner()));
+    if (!other) co_return Result<>();
+    co_return fail(Errc::invalid, fmt::format("another generation of this cluster may need them. Once nobody needs "
+                                              "that generation, run 'moldau remote forget {} --config FILE'",
+                                              *other));
 }
 
 Task<Result<>> Remover::finish(const Batch& batch) {

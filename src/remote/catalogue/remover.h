@@ -34,6 +34,9 @@ class Remover {
     runtime::Task<void> tidy_daily();
     /// Returns one for each partition that has due deletions.
     std::vector<Batch> due_batches() const;
+    /// Fails while the store has another generation of the cluster, because both have the segments of their common
+    /// past.
+    runtime::Task<Result<>> confirm_sole_generation();
     runtime::Task<Result<>> finish(const Batch& batch);
     /// Fails with not_found if this broker may see another store, in which every removal would succeed.
     runtime::Task<Result<>> confirm_store(const Batch& batch);

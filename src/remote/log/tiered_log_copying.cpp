@@ -5,7 +5,6 @@
 
 #include <moldau/base/assert.h>
 #include <moldau/base/log.h>
-#include <moldau/tiering/copier.h>
 
 #include "log/handover.h"
 #include "log/tiered_log.h"
@@ -109,12 +108,7 @@ Task<Result<SegmentPtr>> TieredLog::start_copy(const storage::SegmentExport& loc
         std::swap(*earlier, attempts_.back());
         co_return attempts_.back().segment;
     }
-    // A broker publishes no view before it has read its own registration.
-    const metadata::BrokerRegistration* self =
-        tools_.node.view(tools_.shard).image->brokers.find(tools_.node.options().id);
-    if (self == nullptr) co_return fail(Errc::would_block, "this broker is not registered");
-    const Uuid id =
-        tiering::new_segment_id(self->incarnation_id, tools_.bucket.next_sequence(), tools_.shard.random().next());
+    const Uuid id = tools_.shard.random().uuid();
     const auto segment = std::make_shared<const tiering::RemoteSegment>(
         tiering::RemoteSegment{.name = {log().name().topic, key_.first, key_.second, local.start, id},
                                .size_bytes = local.size_bytes,

@@ -6,7 +6,6 @@
 #include <set>
 
 #include <moldau/backup/store.h>
-#include <moldau/metadata/tiered_topics.h>
 #include <moldau/storage/log_names.h>
 
 namespace moldau::remote {
@@ -104,9 +103,7 @@ Result<Bucket::Indexes> Bucket::read_local_indexes(const RemoteSegment& segment,
 }
 
 Result<> Bucket::put(const std::string& key, const objects::Content& content, bool is_short_lived) {
-    if (is_of_other_cluster_)
-        return fail(Errc::io,
-                    fmt::format("this cluster is a clone, and leaves the store alone ({})", metadata::clone_key));
+    if (is_locked_out_) return fail(Errc::io, "this cluster is locked out of the store; see 'moldau cluster health'");
     MOLDAU_CHECK(is_short_lived ? options_.store.put_short_lived(key, content) : options_.store.put(key, content));
     traffic_.uploaded_bytes += content.size_bytes;
     return {};
@@ -283,6 +280,20 @@ Task<Result<>> Bucket::find_backups(runtime::Shard& home, TopicId owner) {
                                          [&has_backup](const objects::ObjectEntry&) { has_backup = true; }));
         if (has_backup) return {};
         return std::unexpected(backup::lacks_backups({&options_.store, options_.key_prefix}));
+    });
+}
+
+Task<Result<std::optional<TopicId>>> Bucket::find_other_generation(runtime::Shard& home, TopicId owner) {
+    return run(home, Operation::removal, [this, owner]() -> Result<std::optional<TopicId>> {
+        const std::string& prefix = options_.key_prefix;
+        std::optional<TopicId> other;
+        const auto note_owner = [&](const objects::ObjectEntry& entry) {
+            if (!entry.key.starts_with(prefix)) return;
+            const auto name = backup::parse_backup_name(std::string_view(entry.key).substr(prefix.size()));
+            if (name && name->owner != owner && backup::are_generations(name->owner, owner)) other = name->owner;
+        };
+        MOLDAU_CHECK(options_.store.list(prefix + backup::generations_prefix(owner), note_owner));
+        return other;
     });
 }
 

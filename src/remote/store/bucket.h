@@ -32,12 +32,9 @@ class Bucket {
     const RemoteOptions& options() const { return options_; }
     BucketTraffic& traffic() { return traffic_; }
     void cancel();
-    /// While it is set, nothing is written or removed, because this cluster is a clone of the store's owner.
-    void leave_to_other_cluster(bool is_left) { is_of_other_cluster_ = is_left; }
-    bool is_of_other_cluster() const { return is_of_other_cluster_; }
-
-    /// Returns the number of the next copy of this process.
-    std::uint64_t next_sequence() { return ++sequence_; }
+    /// While it is set, nothing is written or removed, because the store belongs to another copy of this cluster.
+    void set_locked_out(bool is_locked_out) { is_locked_out_ = is_locked_out; }
+    bool is_locked_out() const { return is_locked_out_; }
 
     /// Checks the CRCs of the local segment.
     runtime::Task<Result<>> verify(runtime::Shard& home, const storage::SegmentExport& local) const;
@@ -75,6 +72,8 @@ class Bucket {
 
     /// Fails if the store has no backup of `owner`.
     runtime::Task<Result<>> find_backups(runtime::Shard& home, TopicId owner);
+    /// Returns another generation of the cluster of `owner` that has backups, if there is one.
+    runtime::Task<Result<std::optional<TopicId>>> find_other_generation(runtime::Shard& home, TopicId owner);
     /// `key` lacks the prefix.
     runtime::Task<Result<>> write_pack(runtime::Shard& home, std::string key, ByteView bytes);
 
@@ -102,9 +101,8 @@ class Bucket {
     const NodeId self_;
     const RemoteOptions options_;
     BucketTraffic traffic_;
-    std::atomic<std::uint64_t> sequence_ = 0;
     std::atomic<bool> is_cancelled_ = false;
-    std::atomic<bool> is_of_other_cluster_ = false;
+    std::atomic<bool> is_locked_out_ = false;
 };
 
 }  // namespace moldau::remote

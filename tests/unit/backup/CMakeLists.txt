@@ -1,2 +1,1 @@
-moldau_unit_test(backup SOURCES extents_test.cpp format_test.cpp limits_test.cpp restoration_test.cpp thinning_test.cpp
-  unknown_copies_test.cpp)
+moldau_unit_test(backup SOURCES extents_test.cpp format_test.cpp limits_test.cpp restoration_test.cpp thinning_test.cpp)

@@ -48,7 +48,6 @@ TEST(Backup, LaterEpochsAreReadAndWrittenAgain) {
 TEST(Backup, OptionalMembersAreWrittenAndReadAgain) {
     Backup backup = parse_backup(backup_of_version_2).value();
     Backup::Topic& topic = backup.topics.at("t");
-    topic.foreign_segments = {{Uuid::from_halves(1, 2), Timestamp(8)}};
     topic.origin = "owner/2";
     topic.source_id = Uuid::from_halves(5, 6);
     topic.partitions.at(1).seen_end = Offset(25);
@@ -57,21 +56,31 @@ TEST(Backup, OptionalMembersAreWrittenAndReadAgain) {
     backup.unfinished = {{"u", "owner/1"}};
     backup.left_out = {"the schema"};
     backup.left_out_count = 7;
-    backup.writer = {NodeId(1), Uuid::from_halves(3, 4), Offset(9), "host:9092", Timestamp(5), Timestamp(6)};
-    backup.writer->sequence = 77;
-    backup.forked_at = Timestamp(900);
-    backup.own_copies = OwnCopies{.is_complete = false};
-    backup.own_copies->copiers.add_process(Uuid::from_halves(7, 8));
-    backup.clone_writers = {Uuid::from_halves(9, 10)};
+    backup.writer = {NodeId(1), Uuid::from_halves(3, 4), Offset(9), "host:9092", 5, 77};
+    backup.catalogue = topic.partitions;
     backup.lost_records = {{"t", topic.id, Timestamp(700)}, {"t", topic.id, Timestamp(800)}};
     EXPECT_TRUE(parse_backup(write_backup(backup)).value() == backup);
 }
 
-TEST(Backup, AbsentCopiersDifferFromAnEmptyList) {
+TEST(Backup, AbsentCatalogueDiffersFromAnEmptyOne) {
     Backup backup = parse_backup(backup_of_version_2).value();
-    EXPECT_FALSE(backup.own_copies);
-    backup.own_copies = OwnCopies();
-    EXPECT_TRUE(parse_backup(write_backup(backup)).value().own_copies == OwnCopies());
+    EXPECT_FALSE(backup.catalogue);
+    backup.catalogue = Backup::Partitions();
+    EXPECT_TRUE(parse_backup(write_backup(backup)).value().catalogue);
+}
+
+TEST(Backup, LaggingCatalogueMakesItIncomplete) {
+    Backup backup;
+    backup.catalogue = Backup::Partitions{{3, PartitionBackup{.is_lagging = true}}};
+    EXPECT_EQ(backup.describe_lack(), "it lacks the newest records of __remote_log_metadata-3");
+}
+
+TEST(Backup, ReplacedHistoryOfAnEarlierReleaseIsRead) {
+    std::string text(backup_of_version_2);
+    text.insert(text.find(R"("partitions")"), R"("foreign_segments":[{"id":"AAAAAAAAAAEAAAAAAAAAAg","forked_at":8}],)");
+    text.insert(text.find(R"("groups")"), R"("forked_at":900,"copiers":[],"clone_writers":[],)");
+    const ReplacedHistory expected{Timestamp(900), {{Uuid::from_halves(1, 2), Timestamp(8)}}};
+    EXPECT_TRUE(parse_backup(text).value().replaced == expected);
 }
 
 TEST(Backup, CutOrLaterOneIsRejected) {
@@ -86,6 +95,17 @@ TEST(Backup, ExtentThatDoesNotFitIsRejected) {
         std::string text(backup_of_version_2);
         const std::string_view valid = "[8,20,3,990,0";
         EXPECT_FALSE(parse_backup(text.replace(text.find(valid), valid.size(), row))) << row;
+    }
+}
+
+TEST(BackupName, GenerationsOfOneClusterShareOnlyTheirPrefix) {
+    const TopicId catalogue = Uuid::from_halves(0x123456789abcdef0, 2);
+    EXPECT_EQ(owner_of(catalogue, 0), catalogue);
+    for (const std::int64_t generation : {std::int64_t{1}, std::int64_t{INT64_MAX}}) {
+        const TopicId owner = owner_of(catalogue, generation);
+        EXPECT_NE(owner, catalogue);
+        EXPECT_TRUE(owner_folder(owner).starts_with(generations_prefix(catalogue)));
+        EXPECT_FALSE(are_generations(owner, Uuid::from_halves(1, 2)));
     }
 }
 

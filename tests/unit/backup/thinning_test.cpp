@@ -22,7 +22,6 @@ class ThinningTest : public testing::Test {
                                   true,
                                   {{0, {Offset(start_), Offset(start_), no_leader_epoch, {extent}, 0, is_lagging_}}}};
         if (has_topic_) backup.topics.at("t").partitions.at(0).truncations = truncations_;
-        backup.forked_at = forked_at_;
         if (!holds_records_) backup.topics.at("t").partitions.at(0).extents.clear();
         return backup;
     }
@@ -59,7 +58,6 @@ class ThinningTest : public testing::Test {
     std::map<TopicId, Deletion> deletions_;
     std::set<LostRecords> lost_;
     std::int32_t truncations_ = 0;
-    Timestamp forked_at_ = no_timestamp;
     std::int64_t delay_ms_ = day_ms;
     std::int64_t minute_ = 0;
     std::int64_t start_ = 0;
@@ -115,16 +113,8 @@ class LostSchemasTest : public ThinningTest {
                    .schemas = {{"deleted", std::nullopt}, {"first", "1"}, {"second", "2"}}};
 };
 
-TEST_F(LostSchemasTest, ChangedRecordIsLostOnlyInAFork) {
+TEST_F(LostSchemasTest, ChangedRecordIsNotLost) {
     backup_.schemas.back().value = "other";
-    EXPECT_FALSE(is_lost());
-    backup_.forked_at = time_of(0) + 1;
-    EXPECT_TRUE(is_lost());
-}
-
-TEST_F(LostSchemasTest, ForkWithAllRecordsLosesNone) {
-    backup_.forked_at = time_of(0) + 1;
-    backup_.schemas = {{"second", "2"}, {"third", "3"}, {"first", "1"}};
     EXPECT_FALSE(is_lost());
 }
 
@@ -167,12 +157,12 @@ TEST_F(ThinningTest, LossNamesTheLastCompleteBackupWithTheSameRecords) {
     EXPECT_TRUE(lost_ == lost_after({99}));
 }
 
-TEST_F(ThinningTest, ForkLosesNothingOfAPartitionThatStillEndsWithTheSameBatch) {
+TEST_F(ThinningTest, TruncationLosesNothingOfAPartitionThatStillEndsWithTheSameBatch) {
     Backup backup = next_backup();
     std::optional<LastBatch>& last_batch = backup.topics.at("t").partitions.at(0).last_batch;
     last_batch = {Offset(1), 5};
     series_.add(time_of(0), &backup);
-    backup.forked_at = time_of(0) + 1;
+    backup.topics.at("t").partitions.at(0).truncations = 1;
     EXPECT_TRUE(series_.find_lost_records(backup, time_of(1), delay_ms_).empty());
     last_batch = {Offset(1), 6};
     EXPECT_TRUE(series_.find_lost_records(backup, time_of(1), delay_ms_) == lost_after({0}));
@@ -184,26 +174,6 @@ TEST_F(ThinningTest, TruncationCountsAsADeletionOnlyIfRecordsAreLost) {
     EXPECT_TRUE(series_.find_deletions(next_backup(), time_of(minute_), delay_ms_).empty());
     run(1);
     EXPECT_TRUE(deletions_.contains(thinned_topic));
-}
-
-TEST_F(ThinningTest, BackupOfACloneIsNoSignOfALoss) {
-    run(100);
-    Backup of_clone = stored_.at(time_of(99));
-    of_clone.forked_at = time_of(99) + 1;
-    of_clone.writer = {NodeId(1), Uuid::from_halves(7, 8)};
-    series_.add(time_of(99) + 1, &of_clone);
-    Backup next = next_backup();
-    EXPECT_FALSE(series_.find_lost_records(next, time_of(minute_), delay_ms_).empty());
-    next.clone_writers = {of_clone.writer->incarnation};
-    EXPECT_TRUE(series_.find_lost_records(next, time_of(minute_), delay_ms_).empty());
-}
-
-TEST_F(ThinningTest, TopicThatOldDisksLackIsLost) {
-    run(100);
-    forked_at_ = time_of(99) + 1;
-    has_topic_ = false;
-    run(600);
-    EXPECT_TRUE(lost_ == lost_after({99}));
 }
 
 TEST_F(ThinningTest, TrimmedOrDeletedTopicIsNotLost) {

@@ -46,6 +46,13 @@ TEST(Catalogue, FollowsOnlyTheTransitionsThatKafkaAllows) {
     EXPECT_EQ(state_after({copy_finished}), std::nullopt);
 }
 
+TEST(Catalogue, OnlyTheEndOfACopyFinishesASegment) {
+    EXPECT_EQ(finished_segment(value_of(copy_finished)), segment_id);
+    for (const SegmentState state : {copy_started, delete_started, delete_finished})
+        EXPECT_FALSE(finished_segment(value_of(state)));
+    EXPECT_FALSE(finished_segment({}));
+}
+
 TEST(Catalogue, KnowsTopicAfterItsLastSegmentIsDeleted) {
     Catalogue catalogue;
     EXPECT_FALSE(catalogue.knows_topic(topic_id));
