@@ -1,10 +1,8 @@
 // The disasters and the second thoughts. After each, the cluster in use must have exactly what its tenant has written.
 
 #include <ranges>
-#include <set>
 
 #include <moldau/base/log.h>
-#include <moldau/metadata/tiered_topics.h>
 
 #include "tenant.h"
 
@@ -105,12 +103,6 @@ class Survivor {
             options.backup = run.plan->name.text();
             run = co_await tenant.restore(options);
         }
-        if (run.plan && run.failure().contains("may have lost records")) {
-            grounds_.expect(owners_with_old_disks_.contains(run.plan->name.owner), "a restore asks without a reason");
-            grounds_.simulation.count("restore: the later history is chosen");
-            options.backup = run.plan->name.text();
-            run = co_await tenant.restore(options);
-        }
         if (run.outcome && !*run.outcome && run.outcome->error().code != client::FailureKind::invalid)
             run = co_await tenant.restore(options);
         grounds_.expect(run.failure().empty(), "the restore fails: " + run.failure());
@@ -181,6 +173,8 @@ class Survivor {
     }
 
     Task<Volumes> take_cold_copy() {
+        // An earlier copy would write its backups under an owner of its own.
+        while (main_->owner() == TopicId()) co_await main_->sleep(100ms);
         Volumes volumes;
         co_await halt(*main_);
         co_await main_->act([&] {
@@ -197,27 +191,54 @@ class Survivor {
         const Volumes volumes = co_await take_cold_copy();
         co_await work(*main_);
         co_await main_->await_backup();
+        const Holdings later = main_->holdings;
+        const TopicId former = main_->owner();
         co_await halt(*main_);
+        const auto written = list_objects_of(former);
         co_await main_->act([&] {
             main_->site().replace_volumes(volumes);
             main_->site().start();
         });
         co_await main_->settle();
         main_->holdings = copied;
-        owners_with_old_disks_.insert(main_->owner());
+        if (random_.coin()) co_await work(*main_);
+        while (!main_->is_locked_out()) co_await main_->sleep(100ms);
+        if (random_.coin()) co_await work(*main_);
+        co_await main_->begin_generation();
         for (std::uint64_t count = random_.between(1, 3); count > 0; --count) co_await work(*main_);
         if (random_.coin()) co_await undo_deletion();
+        grounds_.expect(list_objects_of(former) == written, "old disks change the backups of their successor");
+        if (random_.coin()) co_await verify_generation(former, later);
+        co_await perhaps_forget(former);
     }
 
-    static bool is_marked_as_clone(Tenant& tenant) {
-        const auto image = tenant.site().image();
-        return image && image->find_config({metadata::ResourceType::broker, ""}, metadata::clone_key) != nullptr;
+    /// Leaves out the brokers' markers.
+    std::vector<std::string> list_objects_of(TopicId owner) const {
+        std::vector<std::string> keys;
+        for (const std::string& key : grounds_.store.objects() | std::views::keys)
+            if (key.starts_with(backup::owner_folder(owner)) && !key.contains("/brokers/")) keys.push_back(key);
+        return keys;
+    }
+
+    /// A former generation is restored like a lost cluster.
+    Task<> verify_generation(TopicId owner, Holdings expected) {
+        begin_step("restore a former generation");
+        Tenant& spare = *co_await open_site();
+        static_cast<void>(co_await restore(spare, {.backup = owner.to_string()}));
+        spare.holdings = std::move(expected);
+        co_await spare.verify_all();
+        co_await halt(spare);
+    }
+
+    Task<> perhaps_forget(TopicId owner) {
+        if (random_.coin()) co_await main_->await_backup();
+        if (random_.coin()) main_->forget(owner);
     }
 
     std::size_t count_copies_of(Tenant& clone) const {
         std::size_t count = 0;
         for (const SimNode* node : clone.site().deployment.nodes())
-            for (const Incarnation& process : grounds_.store.copiers() | std::views::values)
+            for (const Incarnation& process : grounds_.store.uploaders() | std::views::values)
                 if (process == node->incarnation()) ++count;
         return count;
     }
@@ -245,20 +266,45 @@ class Survivor {
         begin_step("start a clone");
         co_await main_->await_backup();
         const Holdings copied = main_->holdings;
-        const Volumes volumes = co_await take_cold_copy();
+        Volumes volumes = co_await take_cold_copy();
         if (random_.coin()) co_await main_->await_backup();
+        // Otherwise the original's next backup nearly always comes first.
+        const bool is_fresh = clone_random_.coin();
+        if (is_fresh) {
+            co_await halt(*main_);
+            co_await main_->act([&] { volumes = main_->site().copy_volumes(); });
+        }
         Tenant& clone = *co_await open_site(&volumes);
+        if (is_fresh) {
+            co_await main_->act([&] { main_->site().start(); });
+            co_await main_->settle();
+        }
         clone.holdings = copied;
-        while (!is_marked_as_clone(clone) && grounds_.model.violation().empty()) {
+        const TopicId former = main_->owner();
+        while (!clone.is_locked_out() && !main_->is_locked_out() && grounds_.model.violation().empty()) {
             co_await work(clone);
             co_await work(*main_);
-            grounds_.expect(!is_marked_as_clone(*main_), "the original takes itself for a clone");
         }
         co_await work(clone);
-        const std::size_t copies = count_copies_of(clone);
-        grounds_.simulation.count("store: copies of a clone", copies);
-        if (random_.coin() || copies > 0) co_await undo_deletion();
+        grounds_.simulation.count("store: copies of a clone", count_copies_of(clone));
+        grounds_.expect(!clone.is_locked_out() || !main_->is_locked_out(), "both clusters are locked out");
+        // Both go on, and each must get its own records back.
+        Tenant& loser = main_->is_locked_out() ? *main_ : clone;
+        const bool does_clone_go_on = &loser == main_ || random_.coin();
+        if (does_clone_go_on) {
+            co_await loser.begin_generation();
+            co_await work(clone);
+            co_await clone.await_backup();
+        }
+        co_await work(*main_);
+        co_await undo_deletion();
+        const TopicId other = clone.owner();
+        if (does_clone_go_on) co_await clone.verify_all();
         co_await halt(clone);
+        if (!does_clone_go_on) co_return;
+        grounds_.expect((other == former) != (main_->owner() == former), "both clusters have one generation");
+        if (random_.coin()) co_await verify_generation(other, clone.holdings);
+        co_await perhaps_forget(other);
     }
 
     Task<> let_clock_jump() {
@@ -296,8 +342,8 @@ class Survivor {
     Task<> start_old_copy(const Volumes& volumes) {
         begin_step("start an old copy of the lost cluster");
         Tenant& copy = *co_await open_site(&volumes);
-        for (int round = 0; round < 100 && !is_marked_as_clone(copy); ++round) co_await copy.sleep(200ms);
-        grounds_.expect(is_marked_as_clone(copy), "an old copy takes over the backups");
+        for (int round = 0; round < 100 && !copy.is_locked_out(); ++round) co_await copy.sleep(200ms);
+        grounds_.expect(copy.is_locked_out(), "an old copy takes over the backups");
         co_await halt(copy);
     }
 
@@ -346,7 +392,6 @@ class Survivor {
     SimRandom random_ = grounds_.simulation.split("operator");
     SimRandom clone_random_ = grounds_.simulation.split("clones");
     std::vector<std::unique_ptr<Tenant>> tenants_;
-    std::set<TopicId> owners_with_old_disks_;
     Tenant* main_ = nullptr;    ///< of the cluster in use
     std::int32_t last_id_ = 0;  ///< of topics and their schemas
 };

@@ -2,12 +2,16 @@
 
 #include <algorithm>
 #include <ranges>
+#include <set>
 
+#include <moldau/backup/forgetting.h>
 #include <moldau/base/log.h>
+#include <moldau/client/admin/configs.h>
 #include <moldau/client/group_client.h>
 #include <moldau/client/offsets.h>
 #include <moldau/client/schemas_topic.h>
 #include <moldau/client/single_partition.h>
+#include <moldau/metadata/tiered_topics.h>
 #include <moldau/protocol/batch_builder.h>
 
 namespace moldau::sim {
@@ -73,7 +77,36 @@ void Tenant::reconnect() {
 TopicId Tenant::owner() const {
     const auto image = site_.image();
     const metadata::TopicPtr topic = image ? image->find_topic(std::string(metadata::remote_metadata_topic)) : nullptr;
-    return topic ? topic->id : TopicId();
+    return topic ? backup::owner_of(topic->id, metadata::backup_generation(*image)) : TopicId();
+}
+
+bool Tenant::is_locked_out() const {
+    const auto image = site_.image();
+    return image && metadata::find_lockout(*image) != nullptr;
+}
+
+Task<> Tenant::begin_generation() {
+    const TopicId former = owner();
+    const client::ConfigEntity cluster{client::ConfigEntity::Kind::broker, ""};
+    const client::KeyValues request{{std::string(metadata::clone_key), "false"}};
+    // A broker that has just found the later backup may set the mark once more.
+    while (owner() == former || is_locked_out()) {
+        if (is_locked_out()) static_cast<void>(co_await client::change_configs(*session_, cluster, request, {}, false));
+        for (int round = 0; round < 100 && is_locked_out(); ++round) co_await sleep(100ms);
+        co_await settle();
+    }
+    grounds_.simulation.count("store: generations");
+}
+
+void Tenant::forget(TopicId other) {
+    const std::shared_ptr<StoreAccess> objects = grounds_.store.connect(grounds_.restorer.incarnation());
+    const backup::Store store{objects.get(), ""};
+    const auto image = site_.image();
+    std::set<TopicId> topics;
+    for (const auto& [name, topic] : image->topics_by_name) topics.insert(topic->id);
+    const Result<backup::Forgetting> plan = backup::plan_forgetting(store, other, owner(), topics);
+    grounds_.expect(plan && backup::forget(store, *plan), "a generation cannot be forgotten");
+    grounds_.simulation.count("store: forgotten generations");
 }
 
 Task<> Tenant::sleep(Duration time) {

@@ -37,6 +37,11 @@ class Tenant {
 
     Site& site() { return site_; }
     TopicId owner() const;
+    bool is_locked_out() const;
+    /// Does what `moldau remote new-generation` does. Requires: the site is locked out.
+    runtime::Task<> begin_generation();
+    /// Does what `moldau remote forget --accept-loss` does.
+    void forget(TopicId other);
     /// Returns null if the store has no backup of this owner.
     const WrittenBackup* newest_backup() const;
     /// Drops the connections. Requires: no call is in flight.

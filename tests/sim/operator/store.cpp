@@ -16,7 +16,7 @@ class PlainStore::Access final : public StoreAccess, public std::enable_shared_f
     std::string name() const override { return "simulated store"; }
     Incarnation process() const { return process_; }
 
-    /// A round lists the store once, between its reading and its writing.
+    /// A round lists the store before its reading, and again before its writing.
     Timestamp round_start() const { return previous_listing_; }
 
     void post(runtime::Work& work) override {
@@ -54,10 +54,9 @@ class PlainStore::Access final : public StoreAccess, public std::enable_shared_f
     }
 
     Result<> list(const std::string& prefix, const std::function<void(objects::ObjectEntry)>& visit) override {
-        // A leader lists the backups before it writes a pack, and the folder of its partition in an audit.
-        const bool is_of_leader =
-            prefix.ends_with("/backups/") || (std::ranges::count(prefix, '/') >= 2 && !prefix.contains("moldau/"));
-        if (!is_of_leader) previous_listing_ = std::exchange(last_listing_, store_.clock_.wall_time());
+        const bool is_of_round =
+            prefix.starts_with("moldau/") && prefix.ends_with('/') && std::ranges::count(prefix, '/') == 2;
+        if (is_of_round) previous_listing_ = std::exchange(last_listing_, store_.clock_.wall_time());
         if (store_.fails()) return unavailable();
         for (const auto& [key, bytes] : store_.objects_)
             if (key.starts_with(prefix)) visit({key, bytes.size()});
@@ -124,7 +123,7 @@ void PlainStore::write(const std::string& key, Bytes bytes, Access& writer) {
         MOLDAU_ASSERT(manifest.has_value());
         simulation_.count("store: copies");
         segment_ends_[name->segment] = manifest->end;
-        copiers_.insert_or_assign(name->segment, writer.process());
+        uploaders_.insert_or_assign(name->segment, writer.process());
     }
     lost_.erase(key);
     objects_[key] = std::move(bytes);

@@ -43,7 +43,7 @@ class PlainStore {
     /// Includes those that were removed.
     const std::map<tiering::SegmentName, Offset>& segment_ends() const { return segment_ends_; }
     /// The process that has written each segment's manifest.
-    const std::map<tiering::SegmentName, Incarnation>& copiers() const { return copiers_; }
+    const std::map<tiering::SegmentName, Incarnation>& uploaders() const { return uploaders_; }
     bool has_all_objects(const tiering::SegmentName& segment) const;
     /// Returns true if the object was written after its removal, by a process that has ended since.
     bool is_abandoned(const std::string& key) const;
@@ -66,7 +66,7 @@ class PlainStore {
     std::map<std::string, std::weak_ptr<StoreAccess>> late_writers_;
     std::map<backup::BackupName, WrittenBackup> backups_;
     std::map<tiering::SegmentName, Offset> segment_ends_;
-    std::map<tiering::SegmentName, Incarnation> copiers_;
+    std::map<tiering::SegmentName, Incarnation> uploaders_;
 };
 
 }  // namespace moldau::sim

@@ -52,8 +52,9 @@ class SimStore::Access final : public StoreAccess, public std::enable_shared_fro
     }
 
     Result<> copy(const std::string& /*from*/, const std::string& /*to*/) override { return unavailable(); }
-    Result<> list(const std::string& /*prefix*/, const std::function<void(objects::ObjectEntry)>& /*visit*/) override {
-        return unavailable();
+    Result<> list(const std::string& prefix, const std::function<void(objects::ObjectEntry)>& /*visit*/) override {
+        // The cluster writes no backups.
+        return prefix.starts_with("moldau/") && !store_.fails(process_) ? Result<>() : unavailable();
     }
 
  private:
