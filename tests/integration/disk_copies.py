@@ -1,5 +1,6 @@
 """Copies of a node's disk, and nodes that start from them on the same store."""
 
+import json
 import shutil
 
 from integration import processes
@@ -8,8 +9,12 @@ from second_thoughts_test import WholeBackups
 
 # isort: split
 import backups
+import moldau_broker
 import tiers
-from moldau_broker import MoldauBroker
+
+
+def owner_of(backup):
+    return backup["name"].partition("/")[0]
 
 
 class CopiedDisks(WholeBackups):
@@ -26,24 +31,40 @@ class CopiedDisks(WholeBackups):
         self.old_node.start()
         return copy
 
-    def node_from(self, copy):
-        return MoldauBroker(copy, overrides=SETTINGS | self.settings | self.store)
-
     def copy_running_disk(self):
         self.old_node.server.pause()
         copy = self.copy_data()
         self.old_node.server.resume()
         return copy
 
-    def await_clone_mark(self, site):
-        processes.wait_until(lambda: "moldau.remote.clone" in site.run("config", "describe", "--brokers"), "the mark")
+    def node_from(self, copy, **settings):
+        return moldau_broker.MoldauBroker(copy, overrides=SETTINGS | self.settings | self.store | settings)
 
     def clone_without_backups(self, copy):
-        without_backups = {"moldau.remote.backup.interval.ms": 0, backups.RECORDS_KEY: "false"}
-        return MoldauBroker(copy, overrides=SETTINGS | self.settings | self.store | without_backups)
+        return self.node_from(copy, **{"moldau.remote.backup.interval.ms": 0, backups.RECORDS_KEY: "false"})
 
-    def fill_tiered(self):
-        tiers.create(self.old, "t", segment_ms=200)
-        self.back_up("t")
-        self.await_copies(self.old_node, "t", len(RECORDS))
-        backups.wait_for(self.root, lambda each: backups.partition(each, "t")["copied_end"] == len(RECORDS))
+    def fill_tiered(self, values=RECORDS):
+        """Returns a backup in which remote segments have all records of topic t."""
+        tiers.create(self.old, "t", "--if-not-exists", segment_ms=200)
+        self.back_up("t", values)
+        end = len(self.old.read("t"))
+        self.await_copies(self.old_node, "t", end)
+        return backups.wait_for(self.root, lambda each: backups.partition(each, "t")["copied_end"] == end)
+
+    def problems(self, site):
+        return [each["kind"] for each in json.loads(site.attempt("cluster", "health", "-o", "json").stdout)["problems"]]
+
+    def await_lockout(self, site):
+        processes.wait_until(lambda: "remote-locked-out" in self.problems(site), "the lockout")
+
+    def begin_generation(self, site):
+        """Returns the new owner."""
+        self.await_lockout(site)
+        return site.json("remote", "new-generation", "--execute")["owner"]
+
+    def stored(self):
+        return {path: path.read_bytes() for path in self.root.rglob("*") if path.is_file()}
+
+    def forget(self, site, owner, *flags):
+        words = ("remote", "forget", *self.restore[2:], "-b", site.bootstrap, "--execute", *flags, "--", owner)
+        return moldau_broker.run(*map(str, words), check=False)

@@ -103,6 +103,7 @@ remote check --config {folder}/store.properties
 remote list --config {folder}/store.properties
 remote verify --config {folder}/store.properties
 remote forget lr7z_0A1T7-rB_TesGAw1g --config {folder}/store.properties ?
+remote new-generation ?
 remote orphans --config {folder}/store.properties
 remote restore --config {folder}/store.properties --topics tiered --as restored --execute
 """

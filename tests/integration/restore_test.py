@@ -98,7 +98,7 @@ class RestoreTest(RestoringTest):
         self.old.write("t", ["first"])
         self.old.write("t", RECORDS, "--transactional", *tiers.SMALL_BATCHES)
         tiers.wait_until_released(self.old_node.data / "t-0")
-        self.await_backup('"t"')
+        backups.wait_for_end(self.root, "t", tiers.segment_bases(self.old_node.data / "t-0")[0])
         _, site, _ = self.start()
         site.run(*self.restore, "--execute")
         site.write("t", ["new"])
@@ -151,7 +151,9 @@ class RestoreTest(RestoringTest):
         plan = site.json(*self.restore, owner, "--execute")
         self.assertEqual([each["topic"] for each in plan["omissions"]], ["late"])
         self.assertRegex("\n".join(plan["notes"]), "restored empty.*: plain")
-        site.run(*self.restore, owner, "--topics", "late", "--execute")
+        late = (*self.restore, owner, "--topics", "late", "--execute")
+        self.assertIn("no backup names these topics", site.rejects(*late))
+        site.run(*late, "--accept-loss")
         self.assertEqual(site.read("late"), RECORDS)
 
     def test_compacted_topic_whose_tiering_has_not_ended_returns_tiered(self):
@@ -169,18 +171,50 @@ class RestoreTest(RestoringTest):
         self.assertIn("tiered topic without compaction", "\n".join(site.json(*self.restore, "--execute")["notes"]))
         self.assertEqual(site.read("t"), RECORDS)
 
-    def test_backup_of_version_1_is_restored(self):
+    def test_segments_that_were_copied_after_the_last_backup_are_left_out(self):
         self.fill("t")
-        self.old.run("consume", "t", "--group", "readers", "--from-beginning", "--max-messages", 400)
-        backup = self.await_backup("[0,400]")
+        backups.wait_for_end(self.root, "t", len(RECORDS))
+        self.old_node.stop()
+        self.old_node.start(**{"moldau.remote.backup.interval.ms": 0})
+        self.old.write("t", RECORDS, *tiers.SMALL_BATCHES)
+        self.await_copies(self.old_node, "t", 2 * len(RECORDS))
         self.old_node.kill()
-        topics = [{"name": each["name"], "id": each["id"], "log_starts": [[0, 7]]} for each in backup["topics"]]
-        kept = {key: backup[key] for key in ("cluster_id", "declaration", "groups", "schemas")}
-        max(self.root.glob("moldau/*/backups/*")).write_text(json.dumps(kept | {"version": 1, "topics": topics}))
         _, site, _ = self.start()
-        site.run(*self.restore, "--execute")
-        self.assertEqual(site.read("t"), RECORDS[7:])
-        self.assertEqual(site.run("consume", "t", "--group", "readers", "-e").split(), RECORDS[400:])
+        plan = site.json(*self.restore, "--execute")
+        self.assertEqual(site.read("t"), RECORDS)
+        self.assertEqual([(each["start"], each["end"]) for each in plan["omissions"]], [(1000, 2000)])
+
+    def test_earlier_backup_names_its_segments_after_its_packs_are_gone(self):
+        self.fill("t")
+        earlier = backups.wait_for_end(self.root, "t", len(RECORDS))
+        for path in self.root.glob("moldau/*/packs/*"):
+            path.unlink(missing_ok=True)
+        self.old.write("t", RECORDS, *tiers.SMALL_BATCHES)
+        backups.wait_for_end(self.root, "t", 2 * len(RECORDS))
+        self.old_node.kill()
+        owner, time_ms = earlier["name"].split("/")
+        (self.root / f"moldau/{owner}/backups/{int(time_ms):020}.json").write_text(json.dumps(earlier))
+        _, site, _ = self.start()
+        site.run(*self.restore, f"--backup={earlier['name']}", "--execute")
+        self.assertEqual(site.read("t"), RECORDS)
+
+    def test_segments_without_their_list_are_restored_only_with_a_flag(self):
+        self.fill("t")
+        backups.wait_for_end(self.root, "t", len(RECORDS))
+        self.old_node.kill()
+        for path in self.root.glob("moldau/*/packs/*"):
+            path.unlink()
+        self.assertEqual(remote(self.directory, self.store, "verify").returncode, 1)
+        _, site, _ = self.start()
+        self.assertIn("list of remote segments cannot be read", site.rejects(*self.restore, "--execute"))
+        site.run(*self.restore, "--accept-loss", "--execute")
+        self.assertEqual(site.read("t"), RECORDS)
+
+    def test_throttled_uploads_do_not_hold_up_the_list_of_segments(self):
+        self.old.run("config", "alter", "--brokers", "--add", "remote.log.manager.copy.max.bytes.per.second=10")
+        tiers.create(self.old, "t")
+        self.old.write("t", RECORDS, *tiers.SMALL_BATCHES)
+        backups.wait_for_end(self.root, "t", 1)
 
     def test_odd_names_and_a_large_schema_survive(self):
         self.fill("t")

@@ -534,6 +534,10 @@ class AccessTest(OneNode):
             with self.subTest(command):
                 self.assertIn("authorization_failed", app.rejects(*command.split(), stdin="forged\n").lower())
         processes.wait_until(lambda: list(self.root.glob("moldau/*/backups/*.json")), "a backup")
+        self.site.run("acl", "grant", "app", "--operation", "DescribeConfigs", "--cluster")
+        self.site.run("config", "alter", "--brokers", "--add", "moldau.remote.clone=true")
+        self.assertIn("authorization_failed", app.rejects("remote", "new-generation", "--execute").lower())
+        self.site.run("remote", "new-generation", "--execute")
 
 
 if __name__ == "__main__":

@@ -10,9 +10,9 @@ RECORDS_KEY = "moldau.remote.backup.records"
 DELAY_KEY = "moldau.remote.delete.delay.ms"
 
 
-def newest(root):
-    """Returns the newest backup of any cluster, with its `name`; None if there is none."""
-    path = max(root.glob("moldau/*/backups/*.json"), key=lambda each: each.name, default=None)
+def newest(root, owner="*"):
+    """Returns the newest backup, by default of any cluster, with its `name`; None if there is none."""
+    path = max(root.glob(f"moldau/{owner}/backups/*.json"), key=lambda each: each.name, default=None)
     with contextlib.suppress(FileNotFoundError):
         return path and json.loads(path.read_text()) | {"name": f"{path.parts[-3]}/{int(path.stem)}"}
     return None
@@ -30,24 +30,25 @@ def end(backup, topic, index=0):
 
 
 def lagging(backup):
-    return [topic["name"] for topic in backup["topics"] for each in topic["partitions"] if each.get("lagging")]
+    topics = [*backup["topics"], {"name": "__remote_log_metadata", "partitions": backup.get("catalogue", [])}]
+    return [topic["name"] for topic in topics for each in topic["partitions"] if each.get("lagging")]
 
 
-def wait_for(root, condition, what="the backup"):
+def wait_for(root, condition, what="the backup", owner="*"):
     """Returns the newest backup once it meets the condition."""
 
     def find():
-        backup = newest(root)
+        backup = newest(root, owner)
         return backup if backup and condition(backup) else None
 
-    return processes.wait_until(find, lambda: f"{what}; the newest is {str(newest(root))[:3000]}")
+    return processes.wait_until(find, lambda: f"{what}; the newest is {str(newest(root, owner))[:3000]}")
 
 
-def wait_for_end(root, topic, offset, index=0):
+def wait_for_end(root, topic, offset, index=0, owner="*"):
     def has_reached(backup):
         return end(backup, topic, index) >= offset and not lagging(backup) and not backup["defects"]
 
-    return wait_for(root, has_reached, f"a complete backup with offset {offset - 1} of {topic}")
+    return wait_for(root, has_reached, f"a complete backup with offset {offset - 1} of {topic}", owner)
 
 
 def pack_bytes(root):
