@@ -102,6 +102,32 @@ class OldDisksTest(CopiedDisks):
         self.assertEqual(remote(self.directory, self.store, "orphans", "-b", self.old.bootstrap).returncode, 0)
         self.assertEqual(remote(self.directory, self.store, "verify").returncode, 0)
 
+    def test_records_that_a_log_has_lost_are_guarded_while_no_restored_topic_has_them(self):
+        self.back_up("t")
+        copy = self.copy_running_disk()
+        owner = owner_of(self.back_up("t", MORE))
+        self.put_back(copy)
+        # With a higher id the old disks pass for the newest ones, and their log looks as after an unclean election.
+        self.root.rename(self.directory / "away")
+        self.old_node.start()
+        self.old.run(*CATALOGUE, "--add", f"moldau.remote.backup.sequence={2**62}")
+        self.old.write("t", OTHER)
+        (self.directory / "away").rename(self.root)
+        backups.wait_for(self.root, lambda each: each.get("lost_records"))
+        backups.wait_for_end(self.root, "t", len(RECORDS + OTHER))
+        self.old_node.kill()
+        _, site, _ = self.start()
+        self.assertIn("topic 't' may have lost records", site.rejects(*self.restore, "--execute"))
+        site.run(*self.restore, "--accept-loss", "--execute")
+        self.assertTrue(site.read("t") == RECORDS + OTHER)
+        self.follow_advice(site, self.objections_to_forgetting(site, owner))
+        self.assertTrue(site.read("NEW_NAME") == RECORDS + MORE)
+        backups.wait_for_end(self.root, "NEW_NAME", len(RECORDS + MORE))
+        self.assertNotIn("last copy", self.objections_to_forgetting(site, owner))
+        site.run("topic", "trim", "NEW_NAME", "--before", 1200, "--execute")
+        backups.wait_for(self.root, lambda each: backups.partition(each, "NEW_NAME")["start"] == 1200)
+        self.assertIn("may have lost records", self.objections_to_forgetting(site, owner))
+
     def test_forget_guards_the_schemas_that_old_disks_lack(self):
         self.back_up("t")
         self.old_registry.register("early", avro_record("Early", "cents"))
