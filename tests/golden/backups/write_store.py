@@ -1,7 +1,6 @@
 #!/usr/bin/env python3
 """Writes the store that backup_versions_test.py restores. MOLDAU names the program of release 0.6."""
 
-import json
 import pathlib
 import shutil
 import sys
@@ -42,12 +41,8 @@ def main() -> None:
     with moldau_broker.MoldauBroker(overrides=tiers.NODE | directory_settings(root) | own) as node:
         registry.register("tiered-value", avro_record("Order", "cents"))
         fill(Site(node.address), node, root)
-    *earlier, newest = sorted(root.glob("moldau/*/backups/*.json"))
-    for path in earlier:
-        path.unlink()
-    # Builds between 0.6 and 0.7 add only this member.
-    backup = {key: value for key, value in json.loads(newest.read_text()).items() if key != "topic_defaults"}
-    newest.write_text(json.dumps(backup, separators=(",", ":")) + "\n")
+    for earlier in sorted(root.glob("moldau/*/backups/*.json"))[:-1]:
+        earlier.unlink()
 
 
 if __name__ == "__main__":
