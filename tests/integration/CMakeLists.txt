@@ -17,9 +17,9 @@ if(MOLDAU_SANITIZE STREQUAL "address")
 endif()
 # With one shard no request hops between threads. `./dev test all` runs the data path so, too.
 set(data_path allocations compaction counts cut fetch_session hostile kcat kill memory produce share split sync tls transactions)
-# These take long, and start first. `./dev soak asan` runs all but second_thoughts, old_disks, clones and backup_upkeep
+# These take long, and start first. `./dev soak asan` runs all but restore_choices, old_disks, clones and backup_upkeep
 # under the address sanitizer.
-set(long_tests mirror_drill tiering store_access hung_share backup restore deletion undo second_thoughts old_disks clones backup_upkeep sign_on_recipes apply_strimzi)
+set(long_tests mirror_drill tiering store_access hung_share backup restore deletion undo restore_choices old_disks clones backup_upkeep sign_on_recipes apply_strimzi)
 
 set(timeout 600)
 if(MOLDAU_SANITIZE)
@@ -28,7 +28,7 @@ endif()
 
 if(TARGET moldau)
   add_dependencies(threads moldau integration_client count_allocations shifted_clock)
-  file(GLOB tests CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*_test.py")
+  file(GLOB_RECURSE tests CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/*_test.py")
   foreach(test IN LISTS tests)
     get_filename_component(name "${test}" NAME_WE)
     string(REGEX REPLACE "_test$" "" subject "${name}")

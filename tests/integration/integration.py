@@ -7,7 +7,10 @@ import subprocess
 import sys
 import urllib.request
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "lib"))
+# Each folder has a link to this file, so that its scripts run directly and may import those of the others.
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path.insert(0, str(HERE.parent / "lib"))
+sys.path += [str(link.parent) for link in sorted(HERE.glob("**/integration.py"))]
 
 import processes  # noqa: E402
 from moldau_broker import ROOT, MoldauBroker, run  # noqa: E402

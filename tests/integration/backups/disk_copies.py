@@ -4,8 +4,8 @@ import json
 import shutil
 
 from integration import processes
+from restore_choices_test import WholeBackups
 from restoring import RECORDS, SETTINGS
-from second_thoughts_test import WholeBackups
 
 # isort: split
 import backups

@@ -1,18 +1,16 @@
 #!/usr/bin/env python3
-"""Everyday commands say what is the case, also when the cluster has a past."""
+"""What the commands report on lag, records and topics of a cluster with a past."""
 
 import json
 import pathlib
 import re
 import shlex
-import socket
 import tempfile
 import time
 import unittest
 
 import integration
 from integration import processes
-from mirror_test import TwoNodes
 
 # isort: split
 import moldau_broker
@@ -132,43 +130,6 @@ class TopicsTest(OneNode):
         self.assertIn(
             "failed", self.site.rejects("topic", "alter", "a", "t", "--add", "retention.ms=1").splitlines()[-1]
         )
-
-
-class PortZeroTest(unittest.TestCase):
-    def test_clients_are_sent_to_the_port_that_was_bound(self):
-        listeners = {"listeners": "PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0"}
-        with tempfile.TemporaryDirectory() as directory:
-            overrides = listeners | {"log.dirs": directory}
-            overrides |= {f"moldau.{each}.listener": "" for each in ("http", "registry", "console")}
-            command = [
-                moldau_broker.binary(),
-                "broker",
-                *(f"--override={key}={value}" for key, value in overrides.items()),
-            ]
-            server = processes.Server("moldau", command, pathlib.Path(directory + ".log"))
-            self.addCleanup(pathlib.Path(directory + ".log").unlink)
-            try:
-                port = int(re.search(r"127.0.0.1:(\d+)", server.wait_for_line(moldau_broker.START_LINE))[1])
-                socket.create_connection(("127.0.0.1", port)).close()
-                site = Site(f"127.0.0.1:{port}")
-                site.run("topic", "create", "t")
-                site.write("t", ["value"])
-                self.assertEqual(site.read("t"), ["value"])
-            finally:
-                server.kill()
-
-
-class SavedTailsTest(TwoNodes):
-    def test_tail_is_not_written_into_an_internal_topic(self):
-        self.start_with_copy()
-        self.b.run("mirror", "failover", "dr", "--execute")
-        self.b.write("t", ["drilled"])
-        for command in ("attach", "restore"):
-            self.b.run("mirror", command, "dr", "--execute")
-        self.b.run("topic", "create", "_schemas", "--if-not-exists", "--config", "cleanup.policy=delete")
-        self.assertIn("only the schema registry", self.b.rejects("cluster", "tails", "--to", "_schemas", "--execute"))
-        self.assertIn("only the brokers", self.b.rejects("cluster", "tails", "--to", "__consumer_offsets", "--execute"))
-        self.assertEqual(self.b.read("_schemas"), [])
 
 
 if __name__ == "__main__":

@@ -8,8 +8,8 @@ import unittest
 
 from disk_copies import CopiedDisks, owner_of
 from integration import processes
+from restore_choices_test import MORE, OTHER
 from restoring import RECORDS
-from second_thoughts_test import MORE, OTHER
 
 # isort: split
 import backups

@@ -7,6 +7,7 @@ import struct
 import unittest
 from collections.abc import Callable
 
+import integration  # noqa: F401 - It makes the other folders known.
 import tables_test
 
 # isort: split

@@ -9,8 +9,8 @@ import unittest
 
 import integration
 from integration import processes
+from restore_choices_test import MORE, WholeBackups
 from restoring import HOUR_MS, RECORDS, RestoringTest
-from second_thoughts_test import MORE, WholeBackups
 
 # isort: split
 import backups
