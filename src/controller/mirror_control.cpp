@@ -250,6 +250,11 @@ ApiError copy_topic_again(const metadata::Image& image, const metadata::ConfigVi
         return broken_mirror_rule(
             "A topic can be copied again from its source only in the state 'mirroring', after "
             "the mirror has checked the source, and with no other config change in the request.");
+    if (metadata::is_protected(image, name))
+        return {protocol::ErrorCode::policy_violation,
+                fmt::format("It is protected, and copying it again would delete the records that the source lacks. If "
+                            "you want that, set {}=false here until it is copied.",
+                            metadata::protected_key)};
     settings.erase(std::string(mirror_keys::first_own_epoch));
     settings.erase(std::string(mirror_keys::current_at));
     // A round that still sees the former topic may raise a group to its log start.

@@ -151,13 +151,14 @@ class MirrorRestore {
         if (on_saved_ && !saved.empty()) on_saved_(saved);
         CLI_CO_CHECK(co_await repeat_mirror_step(
             renewal, [&](const MirrorOverview& overview) { return renew_once(renewal, before, overview, saved); }));
+        CLI_CO_CHECK(rejection_);
         copied_again_.insert(renewal.topics.begin(), renewal.topics.end());
         co_return fmt::format("{} being copied again, such as '{}'",
                               counted(renewal.topics.size(), "topic is", "topics are"), renewal.topics.front());
     }
 
-    static MirrorStep renew_once(const MirrorOperation& renewal, const MirrorOverview& before,
-                                 const MirrorOverview& overview, const std::vector<OffsetInTail>& saved) {
+    MirrorStep renew_once(MirrorOperation& renewal, const MirrorOverview& before, const MirrorOverview& overview,
+                          const std::vector<OffsetInTail>& saved) {
         std::vector<MirrorTopicChange> changes;
         for (const std::string& name : renewal.topics)
             if (const MirroredTopic& topic = mirrored_topic(overview, name);
@@ -169,7 +170,11 @@ class MirrorRestore {
                                    topic.epoch_sum});
         if (!changes.empty()) {
             CLI_CO_TRY(failures, co_await change_mirror_topics(renewal.session, std::move(changes)));
-            for (const auto& [name, failure] : failures) co_return std::unexpected(failure);
+            for (const auto& [name, failure] : failures) {
+                if (failure.retriable) co_return std::unexpected(failure);
+                std::erase(renewal.topics, name);
+                rejection_ = std::unexpected(failure);
+            }
             co_return "the topics are being replaced";
         }
         if (saved.empty()) co_return "";
@@ -202,6 +207,7 @@ class MirrorRestore {
     const SavedOffsetsHandler on_saved_;
     bool is_checked_ = false;
     std::set<std::string> copied_again_;
+    Outcome<> rejection_;  ///< of a topic's replacement; reported once the other topics have their offsets back
 };
 
 }  // namespace

@@ -242,7 +242,7 @@ void Link::take(const CopyPtr& copy, const Fetched& fetched, ByteView records, r
     const bool has_more = fetched.high_watermark > end - (copy->checks_last_batch ? 1 : 0);
     if (!is_served && has_more && !has_room && !starved_) starved_ = copy->name;
     if (partition.copying.hidden_divergence(records, fetched.log_start_offset))
-        return diverge_at(copy, partition.log().log_start());
+        return diverge_at(copy, partition.log().log_start(), fetched.log_start_offset);
     if (copy->checks_last_batch) {
         // Otherwise compaction has removed that batch.
         if (!is_served && (!has_room || !has_more)) return;

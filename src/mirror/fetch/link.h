@@ -51,7 +51,7 @@ class Link : public std::enable_shared_from_this<Link> {
     bool accept_response(Comparisons& comparisons, const TopicPartition& name, const SourceOffset& response);
     void continue_from(const CopyPtr& copy, LogRange source, Offset common_end);
     /// Stops the copy, or truncates it during a restore.
-    void diverge_at(const CopyPtr& copy, Offset offset);
+    void diverge_at(const CopyPtr& copy, Offset offset, Offset source_start);
     /// Asks the source about the gaps of `records`, and returns them filled.
     runtime::Task<Outcome<Bytes>> with_epoch_starts(CopyPtr copy, ByteView records, std::vector<EpochGap> gaps);
     /// Returns false if `records` begin with another batch than the log ends with.

@@ -13,6 +13,10 @@ using runtime::Task;
 
 namespace {
 
+constexpr std::string_view needs_restart =
+    "the source has deleted records that it lacks, so it can go on only without its own";
+constexpr std::string_view protection_advice = "it is protected, so set moldau.protected=false here for that";
+
 LogRange range_of(const storage::Log& log) {
     return {log.log_start(), log.log_end()};
 }
@@ -110,24 +114,27 @@ void Link::continue_from(const CopyPtr& copy, LogRange source, Offset common_end
         copy->checks_last_batch = std::max(own.start, source.start) < own.end;
         return;
     }
-    if (next.kind == Continuation::Kind::restart && copy->kept_from() < own.end) {
+    if (next.kind == Continuation::Kind::diverged) return diverge_at(copy, next.offset, source.start);
+    if (copy->kept_from() < own.end) {
         const bool is_protected = copy->guards.is_protected;
         return give_back(copy, is_protected ? MirrorPhase::stopped : MirrorPhase::waiting,
-                         fmt::format("the source has deleted records that it lacks, so it can go on only without its "
-                                     "own; {}",
-                                     is_protected ? "it is protected, so set moldau.protected=false here for that"
-                                                  : "it waits until its table has them"));
+                         fmt::format("{}; {}", needs_restart,
+                                     is_protected ? protection_advice : "it waits until its table has them"));
     }
-    if (next.kind == Continuation::Kind::restart) {
-        if (own.end > Offset(0))
-            copier_->traffic().skipped_offsets += static_cast<std::uint64_t>(next.offset - own.end);
-        copier_->truncate(copy, next.offset, fmt::format("the source's log begins at offset {}", next.offset));
-        return release(copy);
-    }
-    diverge_at(copy, next.offset);
+    if (own.end > Offset(0)) copier_->traffic().skipped_offsets += static_cast<std::uint64_t>(next.offset - own.end);
+    copier_->truncate(copy, next.offset, fmt::format("the source's log begins at offset {}", next.offset));
+    release(copy);
 }
 
-void Link::diverge_at(const CopyPtr& copy, Offset offset) {
+void Link::diverge_at(const CopyPtr& copy, Offset offset, Offset source_start) {
+    // A protected topic gives up only a tail, and only one that the brokers can save.
+    const storage::Log& log = copy->partition->log();
+    const bool loses_all = source_start >= offset && log.log_start() < std::min(source_start, log.log_end());
+    if (copy->guards.is_protected && (loses_all || std::max(offset, log.log_start()) < log.local_start()))
+        return give_back(
+            copy, MirrorPhase::stopped,
+            fmt::format("{}; {}", loses_all ? needs_restart : "it must remove remote records, which cannot be saved",
+                        protection_advice));
     copy->common_end = offset;
     std::string problem = fmt::format("the source lacks the records from offset {} on", offset);
     if (copy->topic.state != metadata::MirrorState::restoring)

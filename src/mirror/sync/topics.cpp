@@ -167,13 +167,6 @@ class TopicRound {
         if (is_attached) {
             std::string obstacle = obstacle_to_attachment({pair.own->id, pair.mirror, epoch_range_of(*pair.own).second},
                                                           {pair.source.id, theirs, source_epoch});
-            const auto protection = settings.find(std::string(metadata::protected_key));
-            if (obstacle.empty() && metadata::is_protected(*round_.image, pair.name) &&
-                !metadata::is_protected_by_default(pair.name) &&
-                (protection == settings.end() || protection->second.value != "true"))
-                obstacle =
-                    "it is protected here but not at the source, and a rejoin may replace it by the source's records. "
-                    "Protect it there, or set moldau.protected=false here";
             if (!obstacle.empty()) return round_.report(round_problems::topic, pair.name, std::move(obstacle));
         }
         const metadata::ConfigMap& own = round_.image->configs_of({metadata::ResourceType::topic, pair.name});
@@ -328,7 +321,7 @@ class TopicRound {
                                   first.at_source));
     }
 
-    /// The controller has a file of its own, and only a trial shows its default.
+    /// Only a trial shows the controller's default. One of 0.6 gives a single replica if nothing is set.
     Task<Outcome<bool>> has_default_replicas() {
         for (const metadata::DescribedConfig& config : round_.config.describe_broker())
             if (config.name == "default.replication.factor" && config.source != metadata::ConfigSource::default_value)

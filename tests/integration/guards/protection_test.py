@@ -214,20 +214,55 @@ class MirroredProtectionTest(TwoNodes):
         tables.catch_up(self.b, "t")
         self.assertEqual(tables.row_count(lake, "t"), 11)
 
-    def test_protected_topic_does_not_become_the_copy_of_an_unprotected_one(self):
-        self.start_with_copy()
+    def fail_over(self, topics, *settings):
+        """Partition 0 of each topic has 10 records in both clusters, and only A is left to rejoin."""
+        self.start()
+        for topic in topics:
+            self.a.run("topic", "create", topic, "--partitions", 2, *(f"--config={each}" for each in settings))
+            self.a.write(topic, range(10), "--partition", 0)
+            self.a.write(topic, ["old"], "--partition", 1)
+        self.mirror()
+        self.b.run("mirror", "promote", "dr", "--execute")
+        return "mirror", "rejoin", "back", "--source", self.b.bootstrap, "--execute"
+
+    def test_rejoin_does_not_copy_a_protected_topic_again_and_returns_the_offsets_of_the_others(self):
+        rejoin = self.fail_over(["open", "t"])
+        self.a.run("group", "reset-offsets", "only-here", "--topic=open:0", "--to-offset", 7, "--execute")
+        for topic in ("open", "t"):
+            self.a.run("topic", "trim", f"{topic}:1", "--all", "--execute")
+        self.b.run("topic", "trim", "t:0", "--before", 5, "--execute")
+        for site in (self.a, self.b):
+            site.run("topic", "alter", "t", "--add", PROTECTED)
+        self.assertIn("moldau.protected=false", self.a.rejects(*rejoin))
+        self.assertEqual(len(self.a.read("t", "-p", "0")), 10)
+        self.assertEqual(self.committed(self.node_a, "only-here", "open"), 7)
+        self.a.run("topic", "alter", "t", "--add", "moldau.protected=false")
+        self.a.run(*rejoin)
+        self.assertEqual(self.a.read("t", "-p", "1"), ["old"])
+
+    def test_rejoin_does_not_empty_a_protected_topic_whose_source_has_deleted_the_common_records(self):
+        rejoin = self.fail_over(["t"], PROTECTED)
+        self.b.write("t", ["later"], "--partition", 0)
+        self.b.run("topic", "alter", "t", "--add", "moldau.protected=false")
+        self.b.run("topic", "trim", "t:0", "--all", "--execute")
+        self.b.run("topic", "alter", "t", "--add", PROTECTED)
+        self.assertIn("moldau.protected=false", self.a.rejects(*rejoin))
+        self.a.rejects(*rejoin, "--accept-loss", "--wait", "2s")
+        self.assertEqual(len(self.a.read("t", "-p", "0")), 10)
+
+    def test_rejoin_takes_only_the_saved_tail_from_a_protected_topic(self):
+        rejoin = self.fail_over(["t"])
         self.a.run("topic", "alter", "t", "--add", PROTECTED)
-        self.b.run("mirror", "failover", "dr", "--execute")
-        for setting in ("moldau.protected=false", "retention.ms=1000"):
-            self.b.run("topic", "alter", "t", "--add", setting)
-        self.mirror_back()
-        self.a.attempt("mirror", "attach", "back", "--execute")
+        self.a.write("t", ["own"], "--partition", 0)
+        self.b.run("topic", "trim", "t:0", "--before", 5, "--execute")
+        self.a.run(*rejoin)
+        self.assertEqual(len(self.a.read("t", "-p", "0")), 10)
+        self.a.run("topic", "create", "saved", "--partitions", 2)
+        self.a.run("cluster", "tails", "--topics", "t", "--to", "saved", "--execute")
+        self.assertEqual(self.a.read("saved"), ["own"])
 
-        def is_reported():
-            return "protected here but not at the source" in self.a.attempt("mirror", "describe", "back").stdout
-
-        processes.wait_until(is_reported, "the obstacle")
-        self.assertEqual(len(self.a.read("t")), 10)
+        self.b.run("topic", "alter", "t", "--add", "retention.ms=1000")
+        self.assertIn("it is protected here", self.a.attempt("mirror", "verify", "back").stdout)
 
 
 class PrunedTableTest(tables_test.NodeTest):

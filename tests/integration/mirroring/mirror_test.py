@@ -54,9 +54,9 @@ class TwoNodes(unittest.TestCase):
             connection.call(10, 0, wire.text(group))  # FindCoordinator creates the topic of offsets.
             processes.wait_until(lambda: connection.commit(group, "t", [offset]) == 0, "the commit")
 
-    def committed(self, node, group):
+    def committed(self, node, group, topic="t"):
         with wire.Connection(node.port) as connection:
-            return connection.committed(group, "t", 1)[0][1]
+            return connection.committed(group, topic, 1)[0][1]
 
     def end_source_at(self, offset, keeps_segments):
         """Gives the source an empty last segment."""
