@@ -186,8 +186,7 @@ SchemaCopier::Problems SchemaCopier::report_ids(const registry::Merge& merge, Me
                                   describe_collision(**id));
         } else {
             message = fmt::format(
-                "its records would decode as something else: {}. Only if no record in this cluster has that id, delete "
-                "its schema here for good. {}",
+                "its records would decode as something else: {}. Mirror it into a cluster without schemas. {}",
                 describe_collision(**id), without_schemas_advice);
         }
         problems.push_back({std::string(round_problems::schemas), topic, std::move(message)});

@@ -62,6 +62,7 @@ class SchemasTest(TwoNodes):
         self.b.wait_for("dr", "orders", phase="stopped", high_watermark=0)
         self.assert_all_say("id 1 of subject 'orders-value'")
         self.assertEqual(self.ours.schema(1), PERSON)
+        self.assertNotIn("delete", self.b.partitions("dr")["orders", 0]["problem"])
 
         for flags in ("", "?permanent=true"):
             self.ours.call("DELETE", f"/subjects/people-value{flags}")
