@@ -60,6 +60,8 @@ struct RestoredTopic {
     declared::TopicState state{};                      ///< with which it is created
     std::map<std::int32_t, Restoration> partitions{};  ///< those that do not begin empty at offset 0
     TopicId former_id{};                               ///< of the topic that a restart deletes
+    /// The ids and GUIDs of the backup's schemas that its records carry; `nullopt` until they have been read for that.
+    std::optional<std::set<std::string>> schema_ids{};
 
     bool is_new() const { return step == Step::create || step == Step::restart; }
     bool adopts() const { return step != Step::keep && !partitions.empty(); }

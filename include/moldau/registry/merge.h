@@ -27,6 +27,7 @@ struct MergedId {
     std::int32_t id = 0;
     std::vector<std::string> subjects{};  ///< with their context
     Fate fate = Fate::present;
+    std::string guid{};
 };
 
 struct Merge {

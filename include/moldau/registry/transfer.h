@@ -1,6 +1,9 @@
 #pragma once
 // Reads and extends a cluster's `_schemas` as a client, for restores and mirrors. On the session's shard.
 
+#include <map>
+#include <set>
+#include <string>
 #include <vector>
 
 #include <moldau/client/session.h>
@@ -27,5 +30,11 @@ runtime::Task<client::Outcome<std::vector<TopicRecord>>> read_records(client::Se
 /// retriable if the topic has changed meanwhile. Some records may be appended then, so merge again.
 runtime::Task<client::Outcome<>> append_records(client::Session& session, Position position,
                                                 std::vector<TopicRecord> records);
+
+/// Numbers and GUIDs of schemas, as text.
+using IdTexts = std::set<std::string>;
+/// Returns those of `ids` that the batches carry, each with the offset of its first record. Stops at a damaged batch.
+/// It decompresses all records, so call it beside the shard.
+std::map<std::string, Offset> find_carried_ids(ByteView batches, const IdTexts& ids);
 
 }  // namespace moldau::registry

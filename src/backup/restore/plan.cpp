@@ -315,7 +315,7 @@ Task<Outcome<RestorePlan>> plan_restore(const RestoreContext& context, const Res
         drop_compaction(options, name, topic, target, plan);
     }
     MOLDAU_CO_CHECK(co_await choose_steps(session, target, plan));
-    MOLDAU_CO_CHECK(co_await plan_schemas(session, options, plan));
+    MOLDAU_CO_CHECK(co_await plan_schemas(context, options, plan));
     add_topic_notes(options, target, plan);
     co_return plan;
 }

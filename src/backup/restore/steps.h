@@ -49,7 +49,7 @@ runtime::Task<client::Outcome<>> fetch_origins(client::Session& session, Target&
 /// Decides on the planned topics that exist. Fails if one is in the way.
 runtime::Task<client::Outcome<>> choose_steps(client::Session& session, const Target& target, RestorePlan& plan);
 /// Compares the schemas id by id, and leaves out the topics whose records would mean something else.
-runtime::Task<client::Outcome<>> plan_schemas(client::Session& session, const RestoreOptions& options,
+runtime::Task<client::Outcome<>> plan_schemas(const RestoreContext& context, const RestoreOptions& options,
                                               RestorePlan& plan);
 
 /// Adds a loss, or a note if it is accepted. `remedy` names the flags that avoid or accept it.
@@ -66,7 +66,7 @@ runtime::Task<client::Outcome<>> restore_schemas(const RestoreContext& context, 
                                                  RestorePlan& plan);
 /// Fails if the registry has meanwhile given an id of the topics' schemas to another one.
 runtime::Task<client::Outcome<>> check_schemas(const RestoreContext& context, const RestoreOptions& options,
-                                               const RestorePlan& plan);
+                                               RestorePlan& plan);
 /// Copies the objects to the keys of the new topics, and records them in `__remote_log_metadata`.
 runtime::Task<client::Outcome<>> copy_restored_segments(const RestoreContext& context, const RestorePlan& plan,
                                                         RestoreProgress& progress);

@@ -39,6 +39,7 @@ class Copier : public std::enable_shared_from_this<Copier> {
 
     const std::string& name() const { return name_; }
     runtime::Shard& shard() const { return sessions_.shard(); }
+    runtime::Disk& disk() const { return sessions_.disk(); }
     MirrorTraffic& traffic() const { return *traffic_; }
     const metadata::MirrorSettings& settings() const { return settings_; }
     /// Without `broker`, any broker of the source.

@@ -195,10 +195,9 @@ Task<Outcome<>> Link::fetch(std::vector<CopyPtr> copies) {
         if (!copy->is_current()) continue;
         ByteView records = fetched->records.view();
         if (copy->guards.needs_schemas) {
-            if (auto obstacle = schemas_.find_taken_id(copy->name.topic, records)) {
-                give_back(copy, obstacle->phase, std::move(obstacle->problem));
-                continue;
-            }
+            auto obstacle = co_await schemas_.find_taken_id(copy->name.topic, records);
+            if (obstacle) give_back(copy, obstacle->phase, std::move(obstacle->problem));
+            if (obstacle || !copy->is_current()) continue;
         }
         Bytes filled;
         if (auto gaps = epoch_gaps_of(*copy, records); !gaps.empty()) {

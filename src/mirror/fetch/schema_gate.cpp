@@ -2,9 +2,6 @@
 
 #include <algorithm>
 
-#include <moldau/client/records_reader.h>
-#include <moldau/client/schema_decoder.h>
-
 namespace moldau::mirror {
 
 using runtime::Task;
@@ -30,7 +27,8 @@ Task<Outcome<std::vector<client::RoundProblem>>> SchemaGate::find_problems(const
         co_return std::vector<client::RoundProblem>();
     const std::vector<std::string> names(topics.begin(), topics.end());
     MOLDAU_CO_TRY(info, co_await client::synchronize_schemas(*local_, copier_.name(), names));
-    taken_ids_ = std::move(info.taken_schema_ids);
+    taken_ids_.clear();
+    for (const std::int32_t id : info.taken_schema_ids) taken_ids_.insert(std::to_string(id));
     co_return std::move(info.problems);
 }
 
@@ -54,27 +52,19 @@ Task<SchemaGate::Obstacles> SchemaGate::check(std::set<std::string> topics) {
     co_return obstacles;
 }
 
-std::optional<SchemaGate::Obstacle> SchemaGate::find_taken_id(const std::string& topic, ByteView records) {
-    if (taken_ids_.empty()) return std::nullopt;
-    std::optional<Obstacle> obstacle;
-    const auto check_record = [&](Offset offset, Timestamp /*time*/, const protocol::RecordView& record) {
-        for (const client::RecordPart part : {client::RecordPart::key, client::RecordPart::value}) {
-            const auto framed = client::framed_part(record, part);
-            const std::int32_t* id = framed ? std::get_if<std::int32_t>(&framed->id) : nullptr;
-            if (id == nullptr || !std::ranges::binary_search(taken_ids_, *id)) continue;
-            obstacle = {MirrorPhase::stopped,
-                        fmt::format("the record at offset {} would decode as something else, because this cluster has "
-                                    "given its id {} to another schema. If the topic's records have no schema ids, "
-                                    "name it in 'moldau mirror alter --without-schemas'",
-                                    offset, *id)};
-        }
-        return !obstacle;
-    };
-    // The append reports a damaged batch.
-    static_cast<void>(client::RecordsReader().read(records, Offset(0), {}, check_record));
-    // The operator may free the id, so the next try asks again.
-    if (obstacle) cleared_.erase(topic);
-    return obstacle;
+Task<std::optional<SchemaGate::Obstacle>> SchemaGate::find_taken_id(std::string topic, ByteView records) {
+    if (taken_ids_.empty() || records.empty()) co_return std::nullopt;
+    const auto find = [&] { return registry::find_carried_ids(records, taken_ids_); };
+    const auto carried = co_await runtime::run_blocking(copier_.disk(), copier_.shard(), find);
+    if (carried.empty()) co_return std::nullopt;
+    // The id may become free, so the next try asks again.
+    cleared_.erase(topic);
+    const auto& [id, offset] = *carried.begin();
+    co_return Obstacle{MirrorPhase::stopped,
+                       fmt::format("the record at offset {} would decode as something else, because this cluster has "
+                                   "given its id {} to another schema. If the topic's records have no schema ids, "
+                                   "name it in 'moldau mirror alter --without-schemas'",
+                                   offset, id)};
 }
 
 }  // namespace moldau::mirror

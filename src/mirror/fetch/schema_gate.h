@@ -30,7 +30,7 @@ class SchemaGate {
     runtime::Task<Obstacles> check(std::set<std::string> topics);
     /// Finds a record whose id belongs to another topic's subject and is taken here, as a dead letter may have one.
     /// Reads the records only if some id is taken. Requires: check() has cleared them.
-    std::optional<Obstacle> find_taken_id(const std::string& topic, ByteView records);
+    runtime::Task<std::optional<Obstacle>> find_taken_id(std::string topic, ByteView records);
     void close();
 
  private:
@@ -39,9 +39,9 @@ class SchemaGate {
     Copier& copier_;
     SessionPtr source_;
     SessionPtr local_;
-    registry::Position position_;          ///< of the source's registry
-    std::set<std::string> cleared_;        ///< the topics that have their schemas up to `position_`
-    std::vector<std::int32_t> taken_ids_;  ///< as of `position_`, ascending
+    registry::Position position_;    ///< of the source's registry
+    std::set<std::string> cleared_;  ///< the topics that have their schemas up to `position_`
+    registry::IdTexts taken_ids_;    ///< as of `position_`
     bool is_closed_ = false;
 };
 

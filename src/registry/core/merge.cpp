@@ -114,6 +114,7 @@ class Merger {
                                                                                               : MergedId::Fate::taken;
         MergedId& id =
             ids_.try_emplace({version.stored->context, version.id}, MergedId{version.id, {}, fate}).first->second;
+        id.guid = version.stored->guid();
         if (std::ranges::count(id.subjects, subject) == 0) id.subjects.push_back(subject);
         return id;
     }

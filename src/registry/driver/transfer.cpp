@@ -1,5 +1,7 @@
 #include <moldau/client/latest_records.h>
 #include <moldau/client/offsets.h>
+#include <moldau/client/records_reader.h>
+#include <moldau/client/schema_decoder.h>
 #include <moldau/client/schemas_topic.h>
 #include <moldau/client/single_partition.h>
 #include <moldau/protocol/batch_builder.h>
@@ -72,6 +74,19 @@ Task<client::Outcome<>> append_records(client::Session& session, Position positi
                 client::Failure{client::FailureKind::other, "the registry has changed meanwhile", true});
     }
     co_return client::Outcome<>();
+}
+
+std::map<std::string, Offset> find_carried_ids(ByteView batches, const IdTexts& ids) {
+    std::map<std::string, Offset> carried;
+    const auto check_record = [&](Offset offset, Timestamp /*time*/, const protocol::RecordView& record) {
+        for (const client::RecordPart part : {client::RecordPart::key, client::RecordPart::value})
+            if (const auto framed = client::framed_part(record, part))
+                if (const auto id = ids.find(schema::id_text(framed->id)); id != ids.end())
+                    carried.try_emplace(*id, offset);
+        return true;
+    };
+    static_cast<void>(client::RecordsReader().read(batches, Offset(0), {}, check_record));
+    return carried;
 }
 
 }  // namespace moldau::registry

@@ -3,17 +3,19 @@
 
 import json
 import unittest
+import uuid
 
 from integration import processes
-from restoring import HOUR_MS, RECORDS, RestoringTest
+from restoring import HOUR_MS, IDLE, RECORDS, RestoringTest
 
 # isort: split
 import backups
 import tiers
 import wire
-from schema_registry import avro_record
+from schema_registry import avro_record, framed
 
 MORE, OTHER = tiers.values(1000, 1500), tiers.values(5000, 5600)
+FOREVER = "--config=retention.ms=-1"
 
 
 class WholeBackups(RestoringTest):
@@ -164,12 +166,52 @@ class SchemasTest(WholeBackups):
         _, site, registry = self.start()
         self.assertEqual(registry.register("users-value", avro_record("User", "age")), self.schema_id)
         for flags in ((), ("--execute",)):
-            self.assertIn("decode as something else", site.rejects(*self.restore, "--topics", "pay", *flags))
+            advice = site.rejects(*self.restore, "--topics", "pay", *flags)
+            self.assertIn("decode as something else", advice)
+            self.assertNotIn("delete", advice)
         self.assertNotIn("pay", site.run("topic", "list").split())
         self.delete_for_good(registry, "users-value")
         site.run(*self.restore, "--topics", "pay", "--execute")
         self.assert_schema(registry)
         self.assertEqual(site.read("pay"), RECORDS)
+
+    def back_up_letter(self, topic, value):
+        """Gives the topic a record with the schema of another topic's subject."""
+        with wire.Connection(self.old_node.port) as connection:
+            connection.produce(topic, wire.record_batch([value]))
+        backups.wait_for_end(self.root, topic, 1)
+
+    def test_undo_brings_back_only_the_other_subjects_that_the_records_need(self):
+        self.old_registry.register("unused-value", avro_record("Unused", "field"))
+        self.old_registry.register("user-value", avro_record("User", "age"))
+        guid = self.old_registry.get("/subjects/user-value/versions/1")["guid"]
+        self.old.run("topic", "create", "by-id", "by-guid", FOREVER)
+        self.back_up_letter("by-id", framed(self.schema_id, b"\2"))
+        self.back_up_letter("by-guid", b"\1" + uuid.UUID(guid).bytes + b"\2")
+        self.await_backup("unused-value", "user-value")
+        self.old.run("topic", "delete", "by-id", "by-guid")
+        backups.wait_for(self.root, lambda each: each["deletions"])
+        for subject in ("pay-value", "unused-value", "user-value"):
+            self.delete_for_good(self.old_registry, subject)
+        for topic, subjects in (("by-id", ["pay-value"]), ("by-guid", ["pay-value", "user-value"])):
+            self.old.run(*self.restore, "--topics", topic, "--execute")
+            processes.wait_until(lambda subjects=subjects: self.old_registry.get("/subjects") == subjects, topic, 20)
+
+    def test_topic_is_left_out_if_its_records_carry_a_taken_id_of_another_topics_subject(self):
+        self.old.run("topic", "create", "letters", FOREVER)
+        self.back_up_letter("letters", framed(self.schema_id, b"\2"))
+        tiers.create(self.old, "tiered", FOREVER, **IDLE)
+        self.back_up_letter("tiered", framed(self.schema_id, b"\2"))
+        self.await_copies(self.old_node, "tiered", 1)
+        self.back_up("plain")
+        self.old_node.kill()
+        _, site, registry = self.start()
+        self.assertEqual(registry.register("users-value", avro_record("User", "age")), self.schema_id)
+        printed = site.rejects(*self.restore, "--topics", "letters,tiered,plain", "--execute")
+        for topic in ("letters", "tiered"):
+            self.assertIn(f"topic '{topic}' is left out", printed)
+            self.assertNotIn(topic, site.run("topic", "list").split())
+        self.assertEqual(site.read("plain"), RECORDS)
 
     def test_deleted_topic_of_schemas_is_restored_by_its_name(self):
         self.old.run("topic", "alter", "_schemas", "--add", "moldau.protected=false")

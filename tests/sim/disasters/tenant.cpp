@@ -186,8 +186,12 @@ Task<> Tenant::set_schema(std::string subject, std::optional<std::int32_t> id) {
 
 // A retry may repeat a record, so the topic itself says what it has got.
 Task<> Tenant::write(std::string topic) {
-    for (std::uint64_t count = random_.between(1, 25); count > 0; --count)
-        co_await produce(topic, "k", fmt::format("<{}>{}", grounds_.operations, std::string(random_.below(200), '.')));
+    std::string prefix(1, '\0');
+    for (const int shift : {24, 16, 8, 0}) prefix += static_cast<char>(holdings.at(topic).schema_id >> shift);
+    for (std::uint64_t count = random_.between(1, 25); count > 0; --count) {
+        const std::string padding(random_.below(200), '.');
+        co_await produce(topic, "k", fmt::format("{}<{}>{}", prefix, grounds_.operations, padding));
+    }
     Holding& holding = holdings.at(topic);
     std::vector<std::string> values = co_await read(topic);
     grounds_.expect(values.size() > holding.values.size() &&
