@@ -29,9 +29,11 @@ const ConfigResource& all_brokers() {
     return resource;
 }
 
-std::optional<std::string> shown(std::string_view value, bool sensitive) {
+std::optional<std::string> shown(std::string_view name, std::string_view value, bool sensitive) {
     if (sensitive) return std::nullopt;
-    return redacted(value);
+    // The end of the name shows whether the value is a URL.
+    const std::string line = redacted(fmt::format("{}={}", name.substr(name.rfind('.') + 1), value));
+    return line.substr(line.find('=') + 1);
 }
 
 /// What a value as it was set comes to.
@@ -236,7 +238,7 @@ std::vector<ConfigOrigin> ConfigView::origins(std::string_view broker_key, bool 
     const std::vector<ConfigSynonym> synonyms = broker_synonyms(broker_key);
     std::vector<ConfigOrigin> result;
     const auto add = [&](std::string_view name, std::string_view value, ConfigSource source) {
-        result.push_back({std::string(name), shown(value, sensitive), source});
+        result.push_back({std::string(name), shown(name, value, sensitive), source});
     };
     for (const auto& [name, factor] : synonyms) {
         if (const auto* value = usable(find_broker_config(name), image_.find_config(broker_resource(node_), name))) {
@@ -306,7 +308,7 @@ std::vector<DescribedConfig> ConfigView::describe_default_broker() const {
         std::erase_if(config.synonyms,
                       [](const ConfigOrigin& origin) { return origin.source != ConfigSource::dynamic_default_broker; });
         config.source = ConfigSource::dynamic_default_broker;
-        config.value = shown(value, config.sensitive);
+        config.value = shown(name, value, config.sensitive);
         result.push_back(std::move(config));
     }
     return result;

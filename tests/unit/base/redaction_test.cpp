@@ -13,8 +13,23 @@ TEST(Redaction, HidesTheLoginOfEachUrl) {
     EXPECT_EQ(redacted("http://a:b/c@host"), "http://(hidden)@host");
 }
 
+TEST(Redaction, HidesTheLoginOfASettingWhoseUrlLacksAScheme) {
+    EXPECT_EQ(redacted("a.url=user:secret@host/x: no"), "a.url=(hidden)@host/x: no");
+    EXPECT_EQ(redacted("a.uri=https:/user:secret@host"), "a.uri=(hidden)@host");
+    EXPECT_EQ(redacted("bootstrap.servers=token@host:9092"), "bootstrap.servers=(hidden)@host:9092");
+    EXPECT_EQ(redacted("a.url=http://user:secret@host"), "a.url=http://(hidden)@host");
+}
+
+TEST(Redaction, HidesTheQueryOfEachUrl) {
+    EXPECT_EQ(redacted("at http://a:b@host/x?token=secret: no"), "at http://(hidden)@host/x?(hidden): no");
+    EXPECT_EQ(redacted("a.url=host?next=http://other&token=secret"), "a.url=host?(hidden)");
+    EXPECT_EQ(redacted("http://host?user=a@b&token=secret"), "http://(hidden)");
+    EXPECT_EQ(redacted("http://one,http://a:b?c@two"), "http://one,http://(hidden)");
+}
+
 TEST(Redaction, KeepsAddressesWithoutALogin) {
-    for (const char* text : {"", "http://", "http://host:80/a@b", "http://[::1]:80/a@b", "1@host:9093",
+    for (const char* text : {"", "http://", "http://[::1]:80/a", "is it http://host?", "voters=1@a:9093,2@b:9093",
+                             "super.users=User:alice@example.com", "rules=RULE:^CN=(.*?),OU=.*$/$1/",
                              "PLAINTEXT://host:9092 of alice@example.com"})
         EXPECT_EQ(redacted(text), text);
 }
