@@ -89,7 +89,6 @@ struct TopicAlter {
     KeyValues add;
     std::vector<std::string> remove;
     bool dry_run = false;
-    bool accepts_loss = false;  ///< of the records that a table lacks when its mode is turned off
     bool if_exists = false;
 };
 
@@ -97,7 +96,6 @@ struct TopicDelete {
     std::vector<std::string> names;
     bool if_exists = false;
     bool internal = false;
-    bool accepts_loss = false;  ///< of the records that the topics' tables lack
     bool dry_run = false;
 };
 
@@ -199,7 +197,6 @@ struct TopicTrim {
     std::vector<PartitionFilter> filters;
     TrimTarget target;
     bool execute = false;       ///< else the plan is shown alone
-    bool accepts_loss = false;  ///< of the records that the topics' tables lack
 };
 
 struct GroupList {

@@ -18,7 +18,6 @@ inline constexpr std::string_view table_mode_key = "moldau.table.mode";
 inline constexpr std::string_view table_name_key = "moldau.table.name";
 inline constexpr std::string_view table_interval_key = "moldau.table.interval.ms";
 inline constexpr std::string_view table_flush_key = "moldau.table.flush";
-inline constexpr std::string_view table_accept_loss_key = "moldau.table.accept.loss";
 inline constexpr std::string_view table_resume_key = "moldau.table.resume";
 inline constexpr std::string_view table_schema_wait_key = "moldau.table.schema.wait.ms";
 inline constexpr std::string_view table_latest_schema_key = "moldau.table.schema.latest";
@@ -26,6 +25,9 @@ inline constexpr std::string_view table_key_mode_key = "moldau.table.key.mode";
 inline constexpr std::string_view table_partitioning_key = "moldau.table.partitioning";
 inline constexpr std::string_view table_properties_key = "moldau.table.properties";
 inline constexpr std::string_view table_lower_case_key = "moldau.table.lower.case.names";
+
+/// Requests with this client id may remove records that a table lacks.
+inline constexpr std::string_view accept_loss_client_id = "moldau-accept-loss";
 
 // Nodes announce these features in their registrations. They are never finalised.
 

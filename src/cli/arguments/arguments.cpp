@@ -13,6 +13,7 @@
 #include <moldau/cli/short_options.h>
 #include <moldau/cli/unexpected_argument.h>
 #include <moldau/client/failure.h>
+#include <moldau/metadata/tables.h>
 #include <moldau/protocol/text.h>
 
 #include "arguments/definitions.h"
@@ -203,6 +204,11 @@ void add_connect_options(CLI::App& command, Plan& plan, bool with_output) {
         ->type_name("FILE");
     add_profile_option(command, plan);
     if (with_output) add_output_option(command, plan);
+}
+
+void add_accept_loss(CLI::App& command, Plan& plan, const char* help) {
+    command.add_flag_callback(
+        "--accept-loss", [&plan] { plan.connect.client_id = metadata::accept_loss_client_id; }, help);
 }
 
 void add_profile_option(CLI::App& command, Plan& plan) {

@@ -57,6 +57,8 @@ void add_connect_options(CLI::App& command, Plan& plan, bool with_output = true)
 
 /// --profile. Requires: the command has --command-config.
 void add_profile_option(CLI::App& command, Plan& plan);
+/// --accept-loss, for the records that tables lack.
+void add_accept_loss(CLI::App& command, Plan& plan, const char* help);
 /// --registry.
 CLI::Option* add_registry_option(CLI::App& command, Plan& plan);
 /// --schema, --key-schema and their details.

@@ -81,9 +81,9 @@ void define_alter(CLI::App& topic, Plan& plan) {
         ->check(whole_number(1));
     add_changes(command, asked->add, asked->remove);
     command.add_flag("--dry-run", asked->dry_run, "Check only, change nothing");
-    command.add_flag("--accept-loss", asked->accepts_loss,
-                     "Turn off the topic's Iceberg table even if retention or compaction may then remove records that "
-                     "are not in the table yet");
+    add_accept_loss(command, plan,
+                    "Turn off the topic's Iceberg table even if retention or compaction may then remove records that "
+                    "are not in the table yet");
     auto replication = std::make_shared<TopicReplication>();
     auto* factor = command
                        .add_option("-r,--replication-factor", replication->factor,
@@ -115,9 +115,8 @@ void define_delete(CLI::App& topic, Plan& plan) {
     add_topics(command, "NAME,--topic", asked->names, parse_topics, "Names of the topics")->required();
     command.add_flag("--if-exists", asked->if_exists, "Do not fail if a topic does not exist");
     command.add_flag("--internal", asked->internal, "Allow the patterns to match internal topics");
-    command.add_flag(
-        "--accept-loss", asked->accepts_loss,
-        "Delete a topic even if some of its records are not in its Iceberg table yet; those records are lost");
+    add_accept_loss(command, plan,
+                    "Delete a topic even if some of its records are not in its Iceberg table yet; those records are lost");
     command.add_flag("--dry-run", asked->dry_run, "List the topics, delete nothing");
     add_connect_options(command, plan);
     command.footer(

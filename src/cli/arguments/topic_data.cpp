@@ -122,8 +122,7 @@ void define_trim(CLI::App& topic, Plan& plan) {
         "trim", "Delete the oldest records of partitions; without --execute they are only counted");
     add_topics(command, "TOPIC,--topic", asked->filters, parse_partition_filters, "The topics");
     add_trim_targets(command, asked->target);
-    command.add_flag("--accept-loss", asked->accepts_loss,
-                     "Delete records even if they are not in the topic's Iceberg table yet");
+    add_accept_loss(command, plan, "Delete records even if they are not in the topic's Iceberg table yet");
     auto* execute =
         command.add_flag("--execute", asked->execute, "Delete the records; without it they are only counted");
     command

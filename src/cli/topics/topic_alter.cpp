@@ -1,6 +1,5 @@
 #include <moldau/base/json.h>
 #include <moldau/client/admin/configs.h>
-#include <moldau/client/admin/table_requests.h>
 #include <moldau/client/admin/topics.h>
 
 #include "../commands.h"
@@ -14,18 +13,12 @@ namespace {
 /// All changes to one topic, or none.
 runtime::Task<Outcome<>> alter_one(Session& session, const TopicAlter& asked, std::string name) {
     const bool changes_settings = !asked.add.empty() || !asked.remove.empty();
-    KeyValues add = asked.add;
-    const bool accepts_loss =
-        asked.accepts_loss && (std::ranges::count(asked.remove, metadata::table_mode_key) > 0 ||
-                               std::ranges::count(add, metadata::table_mode_key, &KeyValues::value_type::first) > 0);
-    if (accepts_loss) add.emplace_back(metadata::table_accept_loss_key, "true");
     // What is refused then leaves the settings as they are.
     if (changes_settings && asked.partitions)
         CLI_CO_CHECK(co_await add_partitions(session, name, *asked.partitions, true));
     if (changes_settings)
         CLI_CO_CHECK(
-            co_await change_configs(session, {ConfigEntity::Kind::topic, name}, add, asked.remove, asked.dry_run));
-    if (accepts_loss && !asked.dry_run) co_await client::end_table_loss(session, std::vector{name});
+            co_await change_configs(session, {ConfigEntity::Kind::topic, name}, asked.add, asked.remove, asked.dry_run));
     if (!asked.partitions) co_return Outcome<>();
     Outcome<> added = co_await add_partitions(session, name, *asked.partitions, asked.dry_run);
     if (!added && changes_settings && !asked.dry_run)

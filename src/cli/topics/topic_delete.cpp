@@ -66,14 +66,7 @@ CommandTask run_command(const Context& context, const TopicDelete& asked) {
     }
     if (!names) co_return context.report(names.error());
     if (asked.dry_run) co_return co_await rehearse_deletion(context, asked, *names);
-    Outcome<std::vector<std::string>> unguarded;
-    if (asked.accepts_loss) unguarded = co_await client::accept_table_loss(context.session, *names);
-    if (!unguarded) co_return context.report(unguarded.error());
     const auto results = co_await delete_topics(context.session, *names);
-    if (results)
-        for (const TopicResult& topic : *results)
-            if (topic.is_done()) std::erase(*unguarded, topic.name);
-    co_await client::end_table_loss(context.session, std::move(*unguarded));
     if (!results) co_return context.report(results.error());
 
     ExitCode code = ExitCode::ok;

@@ -3,7 +3,6 @@
 #include <moldau/client/admin/delete_records.h>
 #include <moldau/client/admin/log_offsets.h>
 #include <moldau/client/admin/protection.h>
-#include <moldau/client/admin/table_requests.h>
 #include <moldau/client/offsets.h>
 #include <moldau/runtime/disk.h>
 
@@ -137,13 +136,7 @@ CommandTask run_command(const Context& context, const TopicTrim& asked) {
     for (const TrimStep& step : *steps)
         if (step.records() > 0) new_starts[step.partition] = step.new_start;
     if (asked.execute) {
-        for (const auto& [partition, start] : new_starts) topics.insert(partition.topic);
-        Outcome<std::vector<std::string>> unguarded;
-        if (asked.accepts_loss)
-            unguarded = co_await client::accept_table_loss(context.session, {topics.begin(), topics.end()});
-        if (!unguarded) co_return context.report(unguarded.error());
         const auto failures = co_await delete_records(context.session, std::move(new_starts), outage);
-        co_await client::end_table_loss(context.session, std::move(*unguarded));
         for (const auto& [partition, failure] : failures) code = first_failure(code, context.report(failure));
         std::erase_if(*steps, [&failures](const TrimStep& step) { return failures.contains(step.partition); });
     }

@@ -122,29 +122,4 @@ Task<Outcome<>> resume_table(Session& session, TableStatus status, std::string o
     co_return resumed;
 }
 
-Task<Outcome<std::vector<std::string>>> accept_table_loss(Session& session, std::vector<std::string> topics) {
-    const auto request =
-        configs_request(ConfigEntity::Kind::topic, topics, {metadata::table_mode_key, metadata::table_accept_loss_key});
-    CLI_CO_TRY(answer, co_await session.call(request));
-    std::vector<std::string> changed;
-    for (const auto& result : answer->results) {
-        metadata::ConfigMap settings;
-        for (const auto& config : result.configs)
-            if (config.value) settings.set(config.name.str(), config.value->str());
-        const std::string* accepts = settings.find(metadata::table_accept_loss_key);
-        if (!metadata::table_of({}, {}, settings) || (accepts != nullptr && *accepts == "true")) continue;
-        const std::string topic = result.resource_name.str();
-        if (const Outcome<> set = co_await set_request(session, topic, metadata::table_accept_loss_key, "true"); !set) {
-            co_await end_table_loss(session, std::move(changed));
-            co_return std::unexpected(set.error());
-        }
-        changed.push_back(topic);
-    }
-    co_return changed;
-}
-
-Task<void> end_table_loss(Session& session, std::vector<std::string> topics) {
-    for (const std::string& topic : topics) co_await remove_request(session, topic, metadata::table_accept_loss_key);
-}
-
 }  // namespace moldau::client

@@ -24,8 +24,4 @@ runtime::Task<std::map<std::string, Failure>> flush_each_table(Session& session,
 /// cluster. `offsets`: as parse_table_offsets() reads them, for a table that has lost its own; else empty.
 runtime::Task<Outcome<>> resume_table(Session& session, TableStatus status, std::string offsets);
 
-/// Lets the brokers remove records that the tables of these topics lack. Returns the topics for end_table_loss().
-runtime::Task<Outcome<std::vector<std::string>>> accept_table_loss(Session& session, std::vector<std::string> topics);
-runtime::Task<void> end_table_loss(Session& session, std::vector<std::string> topics);
-
 }  // namespace moldau::client

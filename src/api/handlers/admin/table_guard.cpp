@@ -11,11 +11,6 @@
 namespace moldau::api {
 namespace {
 
-bool accepts_table_loss(const metadata::ConfigMap& settings) {
-    const std::string* value = settings.find(metadata::table_accept_loss_key);
-    return value != nullptr && lower_case(trimmed(*value)) == "true";
-}
-
 /// Returns the age from which retention or compaction may remove a record.
 std::optional<std::int64_t> removal_age_ms(const metadata::ConfigView& config, const metadata::ConfigMap& settings) {
     const auto number = [&](std::string_view key) {
@@ -36,8 +31,10 @@ std::optional<metadata::Table> find_guarded_table(const Call& call, std::string_
     // The broker that has forwarded a request has guarded the table.
     if (known == nullptr || call.peer().is_forwarded) return std::nullopt;
     const metadata::ConfigMap& settings = call.image().configs_of({metadata::ResourceType::topic, known->name});
+    const bool accepts_loss = call.request.client_id == metadata::accept_loss_client_id &&
+                              call.allows_quietly(Operation::alter_configs, ResourceType::topic, topic);
     // A restore may delete a topic that has never opened, because the backup has its records.
-    if (accepts_table_loss(settings) || metadata::mirror_topic_of(settings).state == metadata::MirrorState::adopting)
+    if (accepts_loss || metadata::mirror_topic_of(settings).state == metadata::MirrorState::adopting)
         return std::nullopt;
     return metadata::table_of(known->name, known->id, settings);
 }
@@ -45,7 +42,7 @@ std::optional<metadata::Table> find_guarded_table(const Call& call, std::string_
 std::optional<Removal> find_released_records(const Call& call, std::string_view topic,
                                              const metadata::ConfigMap& after) {
     std::optional<metadata::Table> table = find_guarded_table(call, topic);
-    if (!table || accepts_table_loss(after) || metadata::table_of(table->topic, {}, after)) return std::nullopt;
+    if (!table || metadata::table_of(table->topic, {}, after)) return std::nullopt;
     const std::optional<std::int64_t> age_ms = removal_age_ms(call.shell.node.config(call.image()), after);
     if (!age_ms) return std::nullopt;
     return Removal{.table = std::move(*table), .min_age_ms = age_ms};
@@ -62,13 +59,14 @@ runtime::Task<TableRefusals> save_in_tables(Call& call, std::vector<Removal> rem
     }
     const std::optional<runtime::Duration> limit = validates_only ? std::nullopt : std::optional(timeout / 2);
     refusals = co_await call.shell.tables->save(call.shard(), std::move(removals), limit);
-    // The setting may have arrived meanwhile.
+    // The table or its topic may have ended meanwhile.
     std::erase_if(refusals, [&call](const auto& each) { return !find_guarded_table(call, each.first); });
     for (auto& [topic, reason] : refusals) {
         if (!validates_only) log::info("kept the records that {} wanted to remove: {}", call.peer().principal, reason);
         reason += fmt::format(
-            ". Let it catch up, or give these records up with --accept-loss of 'moldau topic' or the setting {}=true",
-            metadata::table_accept_loss_key);
+            ". Let it catch up, or give these records up with --accept-loss of 'moldau topic' or with client.id={}, "
+            "which need AlterConfigs on the topic",
+            metadata::accept_loss_client_id);
     }
     co_return refusals;
 }

@@ -1,5 +1,5 @@
 #pragma once
-// No request removes records before the table of their topic has them, unless the topic has moldau.table.accept.loss.
+// No request removes records before the table of their topic has them, unless its client accepts the loss.
 // The broker that receives the request decides, because the controller does not know how far a table is.
 
 #include <moldau/api/table_port.h>
