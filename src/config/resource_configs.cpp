@@ -111,6 +111,8 @@ constexpr auto topic_config_rows = std::to_array<ConfigDef>({
      "Whether schema validation also checks that keys and values match their schemas, and not only their schema ids.",
      internal},
     {"moldau.table.accept.loss", boolean, "false", any, low, cluster_wide, ignored, "Use --accept-loss.", internal},
+    {"moldau.table.closure", long_integer, nullptr, at_least(0), low, cluster_wide, works,
+     "Stops writes while a broker deletes the topic.", internal},
     {"moldau.table.flush", long_integer, nullptr, at_least(0), low, cluster_wide, works,
      "Changing this value makes the topic's table commit at once. Set by 'moldau table flush'.", internal},
     {"moldau.table.interval.ms", long_integer, "300000", between(100, 86400000), medium, cluster_wide, works,

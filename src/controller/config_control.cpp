@@ -235,6 +235,24 @@ ApiError alter(const metadata::Image& image, const metadata::ConfigView& config,
     return {};
 }
 
+/// Raises the leader epochs of a topic that `made` closes. A leader that responds in the new epoch has stopped the
+/// writes, and it reports no log end until its high watermark has passed all earlier records.
+void fence_closed_topic(const metadata::Image& image, const std::string& name, Records& made) {
+    const auto closes = [](const VersionedRecord& each) {
+        const auto* setting = std::get_if<protocol::ConfigRecord>(&each.record);
+        return setting != nullptr && setting->name.view() == metadata::table_closure_key && setting->value;
+    };
+    if (std::ranges::none_of(made, closes)) return;
+    const metadata::TopicPtr topic = image.find_topic(std::string_view(name));
+    for (const auto& [index, partition] : topic->partitions) {
+        protocol::PartitionChangeRecord record;
+        record.topic_id = topic->id;
+        record.partition_id = index;
+        record.leader = partition.leader;
+        made.push_back(metadata::versioned(std::move(record), image.metadata_version()));
+    }
+}
+
 bool clears_all_topics(const VersionedRecord& each) {
     const auto* clear = std::get_if<protocol::ClearElrRecord>(&each.record);
     return clear != nullptr && clear->topic_name.empty();
@@ -283,8 +301,10 @@ Steps alter_all(const metadata::Image& image, const metadata::ConfigView& config
                 error = check_no_mirror_owns(image, resource.resource_name.str(), made);
             if (!error.is_error() && is_topic)
                 error = check_rules_after(rules, image, config, resource.resource_name.str(), made);
-            if (!error.is_error() && is_topic && !is_from_mirror)
+            if (!error.is_error() && is_topic && !is_from_mirror) {
                 note_compaction(image, resource.resource_name.str(), made);
+                fence_closed_topic(image, resource.resource_name.str(), made);
+            }
             metadata::Image next = image_after(accepted, error.is_error() ? Records() : made);
             // A mirror withholds such settings itself. A refusal here would also block its leader epochs.
             if (!error.is_error() && !(is_topic && is_from_mirror))

@@ -10,6 +10,7 @@
 #include <moldau/metadata/enforced_settings.h>
 #include <moldau/metadata/image_writer.h>
 #include <moldau/metadata/mirrors.h>
+#include <moldau/metadata/tables.h>
 #include <moldau/metadata/topic_name.h>
 
 #include "api_error.h"
@@ -295,7 +296,9 @@ Steps TopicControl::remove(const protocol::DeleteTopicsRequest& request,
 
     std::vector<std::string_view> names(request.topic_names.begin(), request.topic_names.end());
     std::vector<TopicId> ids;
+    std::map<TopicId, std::string_view> closures;
     for (const auto& topic : request.topics) {
+        if (!topic.closure.empty()) closures[topic.topic_id] = topic.closure.view();
         const bool has_id = !topic.topic_id.is_zero();
         if (topic.name && has_id) {
             add(topic.name->str(), topic.topic_id,
@@ -343,6 +346,11 @@ Steps TopicControl::remove(const protocol::DeleteTopicsRequest& request,
         if (metadata::is_protected(image, topic->name)) {
             add(topic->name, id,
                 {ErrorCode::policy_violation, "The topic is protected; set moldau.protected=false first."});
+            continue;
+        }
+        if (closures.contains(id) && closures.at(id) != metadata::closure_of(image, topic->name)) {
+            add(topic->name, id,
+                {ErrorCode::policy_violation, "The topic may have taken records since its table's flush; try again."});
             continue;
         }
         protocol::RemoveTopicRecord record;

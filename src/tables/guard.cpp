@@ -12,6 +12,7 @@ using runtime::Task;
 namespace {
 
 constexpr runtime::Duration guard_request_timeout = std::chrono::seconds(5);
+constexpr runtime::Duration metadata_poll_interval = std::chrono::milliseconds(20);
 
 /// Limits the offsets that the table lacks to those that the removal concerns.
 Task<void> limit_to_removal(client::Session& session, const api::Removal& removal, client::TableStatus& status) {
@@ -34,7 +35,20 @@ Task<void> limit_to_removal(client::Session& session, const api::Removal& remova
     }
 }
 
-Task<api::TableRefusals> save_removed_records(client::Session& session, const std::vector<api::Removal>& removals,
+/// Returns whether the session asks for the topic's log ends in leader epochs that have the removal's closure.
+bool knows_closure(const client::Session& session, const metadata::Image& image, const api::Removal& removal) {
+    if (removal.closure.empty()) return true;
+    const client::TopicInfo* known = session.topic(removal.table.topic);
+    if (known == nullptr || metadata::closure_of(image, removal.table.topic) != removal.closure) return false;
+    for (const auto& [index, partition] : image.find_topic(std::string_view(removal.table.topic))->partitions) {
+        const auto found = known->partitions.find(index.value());
+        if (found == known->partitions.end() || found->second.leader_epoch < partition.leader_epoch) return false;
+    }
+    return true;
+}
+
+Task<api::TableRefusals> save_removed_records(client::Session& session, const node::Node& node,
+                                              const std::vector<api::Removal>& removals,
                                               std::optional<runtime::Duration> timeout) {
     std::vector<std::string> topics;
     std::vector<metadata::Table> tables;
@@ -42,8 +56,18 @@ Task<api::TableRefusals> save_removed_records(client::Session& session, const st
         topics.push_back(each.table.topic);
         tables.push_back(each.table);
     }
-    // Without the metadata the lags are unknown, which refuses the removals.
-    static_cast<void>(co_await session.refresh(std::move(topics)));
+    api::TableRefusals refusals;
+    for (const runtime::TimePoint deadline = session.deadline();;) {
+        // Without the metadata the lags are unknown, which refuses the removals.
+        const bool is_refreshed = (co_await session.refresh(topics)).has_value();
+        refusals.clear();
+        for (const api::Removal& each : removals)
+            if (!knows_closure(session, *node.view(session.shard()).image, each))
+                refusals[each.table.topic] =
+                    fmt::format("the table of topic '{}' may lack records: writes have not stopped", each.table.topic);
+        if (refusals.empty() || !is_refreshed || session.shard().now() >= deadline) break;
+        co_await runtime::sleep_until(session.shard(), session.shard().now() + metadata_poll_interval);
+    }
     std::vector<client::TableStatus> statuses = co_await client::fetch_table_statuses(session, std::move(tables));
     std::vector<client::TableStatus> behind;
     for (std::size_t i = 0; i < removals.size(); ++i) {
@@ -52,7 +76,6 @@ Task<api::TableRefusals> save_removed_records(client::Session& session, const st
         if (removes_all || statuses[i].lag() != 0) behind.push_back(std::move(statuses[i]));
     }
     const auto failures = co_await client::flush_each_table(session, std::move(behind), timeout);
-    api::TableRefusals refusals;
     for (const auto& [topic, failure] : failures) refusals[topic] = failure.message;
     co_return refusals;
 }
@@ -76,7 +99,7 @@ Task<api::TableRefusals> Guard::save_here(const std::vector<api::Removal>& remov
     }
     background::OwnClient own(shard_, node_.options(), *local_, "moldau-table", guard_request_timeout);
     sessions_.insert(&own.session);
-    refusals = co_await save_removed_records(own.session, removals, timeout);
+    refusals = co_await save_removed_records(own.session, node_, removals, timeout);
     sessions_.erase(&own.session);
     own.session.close();
     co_return refusals;

@@ -22,6 +22,9 @@ constexpr runtime::Duration longest_retry_pause = std::chrono::seconds(30);
 constexpr runtime::Duration longest_round = std::chrono::minutes(10);
 /// A round stops reading within 5 s after another table has become due. If it lasts longer, it waits for its storage.
 constexpr runtime::Duration longest_yielding = std::chrono::seconds(7);
+/// The deletion that has closed a topic counts as abandoned after this time. If it is not, the controller refuses it.
+constexpr runtime::Duration longest_closure = std::chrono::seconds(20);
+constexpr runtime::Duration reopening_timeout = std::chrono::seconds(3);
 
 /// A table that this broker writes.
 struct Written {
@@ -34,6 +37,8 @@ struct Written {
     runtime::TimePoint yields_since = runtime::never;  ///< while it runs and another table waits
     std::string flush_request{};                       ///< the last value of the setting
     bool wants_flush = false;
+    std::string closure{};  ///< likewise the last value
+    runtime::TimePoint reopen_at = runtime::never;
     SchemaWait schema_wait{};
     PendingCommit pending{};
     std::shared_ptr<std::atomic<bool>> should_yield = std::make_shared<std::atomic<bool>>();
@@ -113,6 +118,7 @@ class BrokerTables final : public background::Service {
             if (configs_ != image().configs || brokers_ != image().brokers || topics_ != image().topics_by_name)
                 follow_metadata();
             report_stalls();
+            end_abandoned_closures();
             co_await scheduler_.wait(std::min(start_due_rounds(), shard_.now() + tick));
         }
     }
@@ -128,7 +134,7 @@ class BrokerTables final : public background::Service {
             const auto former = written_.find(table.topic);
             const bool is_same = former != written_.end() && former->second->table == table;
             written[table.topic] = is_same ? former->second : std::make_shared<Written>(table, shard_.now());
-            follow_flush_request(*written[table.topic]);
+            follow_requests(*written[table.topic]);
         }
         for (const auto& [topic, former] : written_)
             if (!written.contains(topic) || written.at(topic) != former) *former->should_yield = true;
@@ -137,12 +143,30 @@ class BrokerTables final : public background::Service {
         if (holds_) holds_->follow(std::move(tables));
     }
 
-    void follow_flush_request(Written& written) const {
+    void follow_requests(Written& written) const {
+        const std::string_view closure = metadata::closure_of(image(), written.table.topic);
+        if (std::exchange(written.closure, closure) != closure)
+            written.reopen_at = closure.empty() ? runtime::never : shard_.now() + longest_closure;
         const std::string* request =
             image().find_config({metadata::ResourceType::topic, written.table.topic}, metadata::table_flush_key);
         if (request == nullptr || *request == written.flush_request) return;
         written.flush_request = *request;
         written.wants_flush = true;
+    }
+
+    void end_abandoned_closures() {
+        for (const auto& [topic, each] : written_) {
+            if (each->reopen_at > shard_.now()) continue;
+            each->reopen_at = shard_.now() + reopening_timeout;
+            scheduler_.spawn(reopen(topic));
+        }
+    }
+
+    runtime::Task<void> reopen(std::string topic) {
+        std::vector<std::string> topics{topic};
+        const auto failures = co_await api::set_closure(node_, shard_, std::move(topics), "", reopening_timeout);
+        log::warn("the deletion of topic {} was not finished; {}", topic,
+                  failures.empty() ? "it takes writes again" : "it takes no writes: " + failures.begin()->second);
     }
 
     void report_stalls() {

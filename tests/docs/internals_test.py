@@ -60,7 +60,7 @@ class InternalsTest(unittest.TestCase):
         first_cells = " ".join(re.findall(r"(?m)^\| (`moldau\.[^|]+)", page))
         self.assertEqual(set(re.findall(r"`([^`]+)`", first_cells)), features)
         fields = set(re.findall(r"(?m)^ +(\w+) .* tag \d{5}\b", code))
-        self.assertEqual((len(fields), fields - names_in(page)), (3, set()))
+        self.assertEqual((len(fields), fields - names_in(page)), (4, set()))
 
 
 if __name__ == "__main__":

@@ -9,6 +9,10 @@
 #include <moldau/metadata/tables.h>
 #include <moldau/runtime/shard.h>
 
+namespace moldau::node {
+class Node;
+}
+
 namespace moldau::api {
 
 /// The records that a request would remove from a topic with a table. Without `ends` and `min_age_ms` these are all.
@@ -16,10 +20,15 @@ struct Removal {
     metadata::Table table;
     std::map<std::int32_t, Offset> ends{};     ///< those before these offsets, by partition
     std::optional<std::int64_t> min_age_ms{};  ///< those of at least this age
+    std::string closure{};                     ///< if set, all that were written until this closure took effect
 };
 
 /// The reasons why records must stay, by topic.
 using TableRefusals = std::map<std::string, std::string>;
+
+/// Stops the writes to `topics`, or resumes them if `closure` is empty. Returns the topics for which that has failed.
+runtime::Task<TableRefusals> set_closure(node::Node& node, runtime::Shard& home, std::vector<std::string> topics,
+                                         std::string closure, runtime::Duration timeout);
 
 class TablePort {
  public:

@@ -18,6 +18,8 @@ inline constexpr std::string_view table_mode_key = "moldau.table.mode";
 inline constexpr std::string_view table_name_key = "moldau.table.name";
 inline constexpr std::string_view table_interval_key = "moldau.table.interval.ms";
 inline constexpr std::string_view table_flush_key = "moldau.table.flush";
+/// Stops the writes to a topic before its deletion (ADR 0024). The value identifies that deletion.
+inline constexpr std::string_view table_closure_key = "moldau.table.closure";
 inline constexpr std::string_view table_resume_key = "moldau.table.resume";
 inline constexpr std::string_view table_schema_wait_key = "moldau.table.schema.wait.ms";
 inline constexpr std::string_view table_latest_schema_key = "moldau.table.schema.latest";
@@ -73,6 +75,8 @@ struct Table {
 std::optional<Table> table_of(const std::string& topic, const TopicId& id, const ConfigMap& settings);
 /// Reads offsets as in "0:42,1:7". The value of table_resume_key is the table's name, and may have a space and these.
 std::optional<std::map<std::int32_t, Offset>> parse_table_offsets(std::string_view text);
+/// Returns the value of table_closure_key. Empty if the topic takes writes.
+std::string_view closure_of(const Image& image, const std::string& topic);
 /// Returns them by their topics' names.
 std::vector<Table> list_tables(const Image& image);
 

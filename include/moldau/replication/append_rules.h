@@ -40,6 +40,7 @@ struct BatchFacts {
     bool doubts_sequence = false;  ///< the sequence is wrong, but another broker may lead by now
     bool leaves_gap = false;       ///< which the producer is about to fill
     bool breaks_producer_rule = false;
+    bool awaits_deletion = false;  ///< of its topic, which may still be refused
 };
 
 AppendVerdict admit_request(const RequestFacts& facts);

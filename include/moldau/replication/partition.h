@@ -48,6 +48,7 @@ struct PartitionConfig {
     ThrottledPartitions throttled_as_follower = {};
     Access access = {};
     std::string mirror = {};
+    bool awaits_deletion = false;  ///< moldau.table.closure is set
 };
 
 /// What all partitions of a shard use; owned by the node, on that shard.

@@ -30,6 +30,7 @@ protocol::ListOffsetsRequest request_for(const Session& session, const Query& qu
             request.topics.emplace_back().name = protocol::Text::borrow(topic);
         auto& partition = request.topics.back().partitions.emplace_back();
         partition.partition_index = PartitionIndex(index);
+        partition.current_leader_epoch = session.topic(topic)->partitions.at(index).leader_epoch;
         partition.timestamp = query.time;
     }
     return request;

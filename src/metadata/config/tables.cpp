@@ -107,6 +107,11 @@ std::optional<Table> table_of(const std::string& topic, const TopicId& id, const
     return table;
 }
 
+std::string_view closure_of(const Image& image, const std::string& topic) {
+    const ConfigMap& settings = image.configs_of({ResourceType::topic, topic});
+    return table_of(topic, {}, settings) ? trimmed_setting(settings, table_closure_key) : "";
+}
+
 std::vector<Table> list_tables(const Image& image) {
     std::vector<Table> tables;
     for (const auto& [resource, settings] : image.configs) {

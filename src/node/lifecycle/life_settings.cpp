@@ -6,6 +6,7 @@
 #include <moldau/base/log.h>
 #include <moldau/config/supported.h>
 #include <moldau/metadata/mirrors.h>
+#include <moldau/metadata/tables.h>
 #include <moldau/metadata/tiered_topics.h>
 #include <moldau/metadata/topic_name.h>
 
@@ -181,6 +182,7 @@ TopicSettings Node::Life::topic_settings(const metadata::Image& image, std::stri
     const metadata::MirrorTopic mirror = metadata::mirror_topic_of(image, topic);
     settings.partition.access = replication::access_of(mirror.state);
     settings.partition.mirror = mirror.mirror;
+    settings.partition.awaits_deletion = !metadata::closure_of(image, std::string(topic)).empty();
     log.foreign_end = mirror.foreign_end();
     const metadata::BrokerConfig broker = view.broker();
     log.producer_id_expiration_ms = broker.producer_id_expiration_ms;

@@ -15,7 +15,7 @@ AppendVerdict judge_batch(const BatchFacts& facts) {
     // A producer takes each refusal below for "not stored", and may send the records again under new sequences.
     if (facts.is_duplicate) return AppendVerdict::duplicate;
     if (facts.is_vetoed) return AppendVerdict::vetoed;
-    if (facts.is_leaving) return AppendVerdict::not_now;
+    if (facts.is_leaving || facts.awaits_deletion) return AppendVerdict::not_now;
     if (facts.is_frozen) return AppendVerdict::read_only;
     if (facts.lacks_replicas) return AppendVerdict::too_few_replicas;
     // A producer ends at a wrong sequence. So that comes last, after each harmless reason for a missing batch.

@@ -112,7 +112,8 @@ BatchFacts Partition::facts_of(const protocol::BatchView& batch, const storage::
             .lacks_replicas = request.acks_all && !followers().has_enough(config_.min_insync_replicas),
             .doubts_sequence = has_wrong_sequence && is_replicated && tools_.may_be_replaced(),
             .leaves_gap = check.leaves_gap,
-            .breaks_producer_rule = check.verdict != ProducerVerdict::ok};
+            .breaks_producer_rule = check.verdict != ProducerVerdict::ok,
+            .awaits_deletion = config_.awaits_deletion && !batch.is_control()};
 }
 
 AppendOutcome Partition::refuse_request(AppendVerdict verdict, ByteView records) {

@@ -36,15 +36,16 @@ TEST(AppendRules, FirstFactAboutTheRequestDecides) {
 
 TEST(AppendRules, DuplicateComesBeforeEachRefusalAndWrongSequenceLast) {
     using enum AppendVerdict;
-    expect_order<BatchFacts, 9>(judge_batch, {{{&BatchFacts::is_too_large, too_large},
-                                               {&BatchFacts::is_duplicate, duplicate},
-                                               {&BatchFacts::is_vetoed, vetoed},
-                                               {&BatchFacts::is_leaving, not_now},
-                                               {&BatchFacts::is_frozen, read_only},
-                                               {&BatchFacts::lacks_replicas, too_few_replicas},
-                                               {&BatchFacts::doubts_sequence, doubtful_leader},
-                                               {&BatchFacts::leaves_gap, gap},
-                                               {&BatchFacts::breaks_producer_rule, wrong_producer}}});
+    expect_order<BatchFacts, 10>(judge_batch, {{{&BatchFacts::is_too_large, too_large},
+                                                {&BatchFacts::is_duplicate, duplicate},
+                                                {&BatchFacts::is_vetoed, vetoed},
+                                                {&BatchFacts::is_leaving, not_now},
+                                                {&BatchFacts::awaits_deletion, not_now},
+                                                {&BatchFacts::is_frozen, read_only},
+                                                {&BatchFacts::lacks_replicas, too_few_replicas},
+                                                {&BatchFacts::doubts_sequence, doubtful_leader},
+                                                {&BatchFacts::leaves_gap, gap},
+                                                {&BatchFacts::breaks_producer_rule, wrong_producer}}});
 }
 
 }  // namespace

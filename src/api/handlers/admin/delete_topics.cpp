@@ -94,9 +94,11 @@ void restore_names(const std::map<TopicId, std::string>& names, DeleteTopicsResp
     }
 }
 
-/// Moves the topics whose tables lack records from the request to `results`.
-runtime::Task<void> keep_for_tables(Call& call, const metadata::Image& image, DeleteTopicsRequest& request,
-                                    std::vector<DeleteTopicsResponse::DeletableTopicResult>& results) {
+/// Stops the writes to the topics with tables, and lets the tables take all records. Moves the topics for which that
+/// fails from the request to `results`. Returns the topics that may have `closure` now.
+runtime::Task<std::vector<std::string>> keep_for_tables(
+    Call& call, const metadata::Image& image, const std::string& closure, DeleteTopicsRequest& request,
+    std::vector<DeleteTopicsResponse::DeletableTopicResult>& results) {
     const auto name_in = [&image](const DeleteTopicsRequest::DeleteTopicState& topic) {
         const metadata::TopicPtr known = image.find_topic(topic.topic_id);
         return topic.name ? topic.name->str() : known ? known->name : std::string();
@@ -107,7 +109,24 @@ runtime::Task<void> keep_for_tables(Call& call, const metadata::Image& image, De
     for (const std::string& name : names)
         if (auto table = find_guarded_table(call, name); table && !metadata::is_protected(image, name))
             removals.push_back({std::move(*table)});
-    const TableRefusals refusals = co_await save_in_tables(call, std::move(removals), patience_of(request.timeout_ms));
+    // Writes go on during the first flush, so that a table that is stuck or far behind delays no producer.
+    const runtime::Duration timeout = patience_of(request.timeout_ms);
+    TableRefusals refusals = co_await save_in_tables(call, removals, timeout);
+    const auto is_refused = [&refusals](const Removal& each) { return refusals.contains(each.table.topic); };
+    std::erase_if(removals, is_refused);
+    std::vector<std::string> closed;
+    for (Removal& each : removals) {
+        each.closure = closure;
+        closed.push_back(each.table.topic);
+    }
+    const TableRefusals still_open = co_await set_closure(call.shell.node, call.shard(), closed, closure, timeout / 4);
+    for (const auto& [topic, reason] : still_open)
+        refusals[topic] = "Writes cannot be stopped for the last flush of the topic's table: " + reason;
+    std::erase_if(removals, is_refused);
+    TableRefusals unsaved = co_await save_in_tables(call, std::move(removals), timeout / 2);
+    refusals.merge(unsaved);
+    for (auto& topic : request.topics)
+        if (std::ranges::binary_search(closed, name_in(topic))) topic.closure = protocol::Text::borrow(closure);
     std::erase_if(request.topics, [&](const auto& topic) {
         const auto refusal = refusals.find(name_in(topic));
         if (refusal == refusals.end()) return false;
@@ -115,6 +134,7 @@ runtime::Task<void> keep_for_tables(Call& call, const metadata::Image& image, De
         results.back().error_message = protocol::error_text(refusal->second);
         return true;
     });
+    co_return closed;
 }
 
 }  // namespace
@@ -136,7 +156,8 @@ Answer<DeleteTopicsResponse> delete_topics(Call& call, DeleteTopicsRequest& requ
         not_allowed.push_back(std::move(*refusal));
         return true;
     });
-    co_await keep_for_tables(call, *image, request, not_allowed);
+    const std::string closure = fmt::to_string(call.shard().clock().wall_time().value());
+    std::vector<std::string> closed = co_await keep_for_tables(call, *image, closure, request, not_allowed);
     constexpr std::int16_t first_strict_version = 5;
     DeleteTopicsRequest by_id = request;
     std::map<TopicId, std::string> names;
@@ -145,6 +166,9 @@ Answer<DeleteTopicsResponse> delete_topics(Call& call, DeleteTopicsRequest& requ
     auto answer = co_await decide_mutation(call, by_id, first_strict_version, &deleted_partitions);
     if (answer) restore_names(names, *answer);
     log_deletion(call, request, answer);
+    // The table's writer ends a closure that is missed here.
+    std::erase_if(closed, [&](const std::string& name) { return metadata::closure_of(call.image(), name) != closure; });
+    co_await set_closure(call.shell.node, call.shard(), std::move(closed), "", patience_of(request.timeout_ms) / 8);
     DeleteTopicsResponse response;
     if (answer) {
         response = std::move(*answer);

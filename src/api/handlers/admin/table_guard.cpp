@@ -7,6 +7,7 @@
 #include <moldau/base/text.h>
 #include <moldau/metadata/configs.h>
 #include <moldau/metadata/mirrors.h>
+#include <moldau/protocol/messages/incremental_alter_configs.h>
 
 namespace moldau::api {
 namespace {
@@ -25,6 +26,33 @@ std::optional<std::int64_t> removal_age_ms(const metadata::ConfigView& config, c
 }
 
 }  // namespace
+
+runtime::Task<TableRefusals> set_closure(node::Node& node, runtime::Shard& home, std::vector<std::string> topics,
+                                         std::string closure, runtime::Duration timeout) {
+    enum Kind : std::int8_t { set, remove };
+    TableRefusals failures;
+    if (topics.empty()) co_return failures;
+    protocol::IncrementalAlterConfigsRequest request;
+    for (const std::string& topic : topics) {
+        auto& resource = request.resources.emplace_back();
+        resource.resource_type = static_cast<std::int8_t>(metadata::ResourceType::topic);
+        resource.resource_name = protocol::Text::borrow(topic);
+        auto& config = resource.configs.emplace_back();
+        config.name = protocol::Text::borrow(metadata::table_closure_key);
+        config.config_operation = closure.empty() ? remove : set;
+        config.value = protocol::Text::borrow(closure);
+    }
+    const auto response = co_await node.controller().call(home, request, timeout);
+    if (!response) {
+        for (const std::string& topic : topics) failures[topic] = response.error().message;
+        co_return failures;
+    }
+    for (const auto& result : response->responses)
+        if (result.error_code != protocol::ErrorCode::none)
+            failures[result.resource_name.str()] =
+                fmt::format("{} {}", result.error_code, result.error_message.value_or(protocol::Text()));
+    co_return failures;
+}
 
 std::optional<metadata::Table> find_guarded_table(const Call& call, std::string_view topic) {
     const metadata::TopicPtr known = call.image().find_topic(topic);
