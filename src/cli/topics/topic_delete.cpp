@@ -35,9 +35,16 @@ CommandTask rehearse_deletion(const Context& context, const TopicDelete& asked, 
     ExitCode code = ExitCode::ok;
     Json json;
     json.begin_array();
-    const std::map<std::string, Failure> refused = co_await find_protected(context.session, names);
+    std::map<std::string, Failure> refused = co_await find_protected(context.session, names);
     if (const Outcome<> known = co_await context.session.refresh(names); !known)
         co_return context.report(known.error());
+    if (context.connect->client_id != metadata::accept_loss_client_id) {
+        auto tables = co_await client::fetch_tables_of(context.session, {names.begin(), names.end()}, false);
+        if (!tables) co_return context.report(tables.error());
+        auto stuck = co_await client::flush_each_table(context.session, std::move(*tables), std::nullopt);
+        for (auto& [name, failure] : stuck) failure.message += ". Let it catch up, or add --accept-loss";
+        refused.merge(stuck);
+    }
     for (const std::string& name : names) {
         const TopicInfo* topic = context.session.topic(name);
         const ErrorCode error = topic == nullptr ? ErrorCode::unknown_topic_or_partition : topic->error;
