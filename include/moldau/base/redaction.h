@@ -6,8 +6,8 @@
 
 namespace moldau {
 
-/// Returns `text` with "(hidden)" in place of the contents of its PEM private keys, and of the logins and queries of its
-/// URLs. A URL has a scheme, or follows the name of a setting for one, as in "a.b.url=".
+/// Returns `text` with "(hidden)" in place of the contents of its PEM private keys, and of the logins and queries of
+/// its URLs. A URL has a scheme, or follows the name of a setting for one, as in "a.b.url=".
 std::string redacted(std::string_view text);
 
 }  // namespace moldau

@@ -115,8 +115,9 @@ void define_delete(CLI::App& topic, Plan& plan) {
     add_topics(command, "NAME,--topic", asked->names, parse_topics, "Names of the topics")->required();
     command.add_flag("--if-exists", asked->if_exists, "Do not fail if a topic does not exist");
     command.add_flag("--internal", asked->internal, "Allow the patterns to match internal topics");
-    add_accept_loss(command, plan,
-                    "Delete a topic even if some of its records are not in its Iceberg table yet; those records are lost");
+    add_accept_loss(
+        command, plan,
+        "Delete a topic even if some of its records are not in its Iceberg table yet; those records are lost");
     command.add_flag("--dry-run", asked->dry_run, "List the topics, delete nothing");
     add_connect_options(command, plan);
     command.footer(

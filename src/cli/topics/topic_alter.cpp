@@ -17,8 +17,8 @@ runtime::Task<Outcome<>> alter_one(Session& session, const TopicAlter& asked, st
     if (changes_settings && asked.partitions)
         CLI_CO_CHECK(co_await add_partitions(session, name, *asked.partitions, true));
     if (changes_settings)
-        CLI_CO_CHECK(
-            co_await change_configs(session, {ConfigEntity::Kind::topic, name}, asked.add, asked.remove, asked.dry_run));
+        CLI_CO_CHECK(co_await change_configs(session, {ConfigEntity::Kind::topic, name}, asked.add, asked.remove,
+                                             asked.dry_run));
     if (!asked.partitions) co_return Outcome<>();
     Outcome<> added = co_await add_partitions(session, name, *asked.partitions, asked.dry_run);
     if (!added && changes_settings && !asked.dry_run)
