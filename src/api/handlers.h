@@ -2,96 +2,10 @@
 // The handlers, one file each in handlers/. A handler runs on the connection's shard; what it is given lives until its
 // task has ended.
 
+#include <moldau/protocol/message_declarations.h>
 #include <moldau/runtime/shard.h>
 
 #include "call.h"
-
-namespace moldau::protocol {
-struct ApiVersionsRequest;
-struct ApiVersionsResponse;
-struct MetadataRequest;
-struct MetadataResponse;
-struct FetchRequest;
-struct ListOffsetsRequest;
-struct ListOffsetsResponse;
-struct OffsetForLeaderEpochRequest;
-struct OffsetForLeaderEpochResponse;
-struct FindCoordinatorRequest;
-struct FindCoordinatorResponse;
-struct AddPartitionsToTxnRequest;
-struct AddPartitionsToTxnResponse;
-struct AddOffsetsToTxnRequest;
-struct AddOffsetsToTxnResponse;
-struct EndTxnRequest;
-struct EndTxnResponse;
-struct TxnOffsetCommitRequest;
-struct TxnOffsetCommitResponse;
-struct DescribeTransactionsRequest;
-struct DescribeTransactionsResponse;
-struct ListTransactionsRequest;
-struct ListTransactionsResponse;
-struct InitProducerIdRequest;
-struct InitProducerIdResponse;
-struct WriteTxnMarkersRequest;
-struct WriteTxnMarkersResponse;
-struct DescribeProducersRequest;
-struct DescribeProducersResponse;
-struct CreateTopicsRequest;
-struct CreateTopicsResponse;
-struct DeleteTopicsRequest;
-struct DeleteTopicsResponse;
-struct DeleteRecordsRequest;
-struct DeleteRecordsResponse;
-struct CreatePartitionsRequest;
-struct CreatePartitionsResponse;
-struct ElectLeadersRequest;
-struct DescribeConfigsRequest;
-struct DescribeConfigsResponse;
-struct AlterConfigsRequest;
-struct AlterConfigsResponse;
-struct IncrementalAlterConfigsRequest;
-struct IncrementalAlterConfigsResponse;
-struct ListConfigResourcesRequest;
-struct ListConfigResourcesResponse;
-struct UpdateFeaturesRequest;
-struct UnregisterBrokerRequest;
-struct DescribeClientQuotasRequest;
-struct DescribeClientQuotasResponse;
-struct DescribeUserScramCredentialsRequest;
-struct DescribeUserScramCredentialsResponse;
-struct DescribeClusterRequest;
-struct DescribeClusterResponse;
-struct AlterReplicaLogDirsRequest;
-struct AlterReplicaLogDirsResponse;
-struct DescribeLogDirsRequest;
-struct DescribeLogDirsResponse;
-struct DescribeTopicPartitionsRequest;
-struct DescribeTopicPartitionsResponse;
-struct JoinGroupRequest;
-struct JoinGroupResponse;
-struct SyncGroupRequest;
-struct SyncGroupResponse;
-struct HeartbeatRequest;
-struct HeartbeatResponse;
-struct LeaveGroupRequest;
-struct LeaveGroupResponse;
-struct OffsetCommitRequest;
-struct OffsetCommitResponse;
-struct OffsetFetchRequest;
-struct OffsetFetchResponse;
-struct OffsetDeleteRequest;
-struct OffsetDeleteResponse;
-struct ListGroupsRequest;
-struct ListGroupsResponse;
-struct DescribeGroupsRequest;
-struct DescribeGroupsResponse;
-struct DeleteGroupsRequest;
-struct DeleteGroupsResponse;
-struct DescribeQuorumRequest;
-struct DescribeQuorumResponse;
-struct EnvelopeRequest;
-struct EnvelopeResponse;
-}  // namespace moldau::protocol
 
 namespace moldau::api {
 

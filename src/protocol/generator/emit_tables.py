@@ -24,6 +24,13 @@ def api_table(apis):
     return "\n".join(lines + ["}  // namespace moldau::protocol", ""])
 
 
+def declarations(apis):
+    """Declares every request and response, for headers that only name them."""
+    lines = [NOTICE, "#pragma once", "", "namespace moldau::protocol {"]
+    lines += [f"struct {message.name};" for api in apis for message in (api.request, api.response)]
+    return "\n".join([*lines, "}  // namespace moldau::protocol", ""])
+
+
 def first_flexible(message):
     return "no_version" if message.flexible.is_empty() else str(message.flexible.low)
 

@@ -13,7 +13,7 @@ from emit_code import message_code, variant_code
 from emit_header import message_header, variant_header
 from emit_json import message_json, type_table, variant_json
 from emit_refusals import refusals
-from emit_tables import api_table
+from emit_tables import api_table, declarations
 from model import snake_case
 from parser import SchemaError, parse_file
 
@@ -49,6 +49,7 @@ def generate(schemas):
     outputs["other_messages.cpp"] = code_part([each for each in schemas if each.stem not in FREQUENT], records)
     outputs["records_json.cpp"] = json_part([each for each in schemas if each.is_record])
     outputs["messages_json.cpp"] = json_part([each for each in schemas if not each.is_record])
+    outputs[f"{INCLUDE}/message_declarations.h"] = declarations([schema.api for schema in schemas if schema.api])
     outputs["api_table_data.cpp"] = api_table([schema.api for schema in schemas if schema.api])
     outputs["refusals.cpp"] = refusals(schemas)
     outputs["message_type_table.cpp"] = type_table_part(schemas)
