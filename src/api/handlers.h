@@ -71,5 +71,11 @@ Answer<protocol::DescribeGroupsResponse> describe_groups(Call& call, protocol::D
 Answer<protocol::DeleteGroupsResponse> delete_groups(Call& call, protocol::DeleteGroupsRequest& request);
 Answer<protocol::DescribeQuorumResponse> describe_quorum(Call& call, protocol::DescribeQuorumRequest& request);
 Answer<protocol::EnvelopeResponse> envelope(Call& call, protocol::EnvelopeRequest& request);
+Answer<protocol::BackUpRecordsResponse> back_up_records(Call& call, protocol::BackUpRecordsRequest& request);
+Answer<protocol::RestoreRecordsResponse> restore_records(Call& call, protocol::RestoreRecordsRequest& request);
+Answer<protocol::DescribeBalanceResponse> describe_balance(Call& call, protocol::DescribeBalanceRequest& request);
+Answer<protocol::DescribeRemoteLogsResponse> describe_remote_logs(Call& call,
+                                                                  protocol::DescribeRemoteLogsRequest& request);
+Answer<protocol::ReportSyncedResponse> report_synced(Call& call, protocol::ReportSyncedRequest& request);
 
 }  // namespace moldau::api

@@ -10,6 +10,7 @@
 #include <moldau/protocol/messages/alter_configs.h>
 #include <moldau/protocol/messages/alter_replica_log_dirs.h>
 #include <moldau/protocol/messages/api_versions.h>
+#include <moldau/protocol/messages/back_up_records.h>
 #include <moldau/protocol/messages/consumer_group_describe.h>
 #include <moldau/protocol/messages/consumer_group_heartbeat.h>
 #include <moldau/protocol/messages/create_partitions.h>
@@ -17,6 +18,7 @@
 #include <moldau/protocol/messages/delete_groups.h>
 #include <moldau/protocol/messages/delete_records.h>
 #include <moldau/protocol/messages/delete_topics.h>
+#include <moldau/protocol/messages/describe_balance.h>
 #include <moldau/protocol/messages/describe_client_quotas.h>
 #include <moldau/protocol/messages/describe_cluster.h>
 #include <moldau/protocol/messages/describe_configs.h>
@@ -48,6 +50,8 @@
 #include <moldau/protocol/messages/offset_fetch.h>
 #include <moldau/protocol/messages/offset_for_leader_epoch.h>
 #include <moldau/protocol/messages/produce.h>
+#include <moldau/protocol/messages/report_synced.h>
+#include <moldau/protocol/messages/restore_records.h>
 #include <moldau/protocol/messages/sasl_authenticate.h>
 #include <moldau/protocol/messages/sasl_handshake.h>
 #include <moldau/protocol/messages/streams_group_describe.h>
@@ -63,15 +67,7 @@
 #include "client_telemetry.h"
 #include "consumer_group_handlers.h"
 #include "handlers.h"
-#include "handlers/admin/back_up_records.h"
-#include "handlers/admin/controller_apis.h"
-#include "handlers/admin/describe_balance.h"
-#include "handlers/admin/describe_remote_logs.h"
 #include "handlers/admin/mirror_rules.h"
-#include "handlers/admin/observation_apis.h"
-#include "handlers/admin/restore_records.h"
-#include "handlers/data/report_synced.h"
-#include "handlers/security/security_apis.h"
 #include "share_handlers.h"
 #include "streams_group_handlers.h"
 

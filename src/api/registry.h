@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <span>
+#include <vector>
 
 #include "call.h"
 
@@ -29,5 +30,16 @@ inline bool is_served_on(const ServedApi& api, bool controller_listener) {
 
 /// Returns null if listeners of that kind do not serve it.
 const ServedApi* find_served(std::int16_t key, bool controller_listener);
+
+// The parts of served_apis() whose handlers share a file.
+
+/// The APIs of the controllers: those by which nodes talk to them, and those that a broker only passes on.
+std::vector<ServedApi> controller_apis();
+/// Moldau's own requests that show clients, lag and the broker's standing.
+std::vector<ServedApi> observation_apis();
+std::vector<ServedApi> acl_apis();
+/// AlterUserScramCredentials and AlterClientQuotas.
+std::vector<ServedApi> account_apis();
+std::vector<ServedApi> token_apis();
 
 }  // namespace moldau::api

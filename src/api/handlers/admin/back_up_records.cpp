@@ -1,6 +1,8 @@
 // BackUpRecords, version 0: Moldau's own, between brokers. It needs ClusterAction.
 
-#include "back_up_records.h"
+#include <moldau/protocol/messages/back_up_records.h>
+
+#include "handlers.h"
 
 namespace moldau::api {
 

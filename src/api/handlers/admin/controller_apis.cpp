@@ -1,5 +1,3 @@
-#include "controller_apis.h"
-
 #include <moldau/protocol/messages/add_raft_voter.h>
 #include <moldau/protocol/messages/allocate_producer_ids.h>
 #include <moldau/protocol/messages/alter_partition.h>

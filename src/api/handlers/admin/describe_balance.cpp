@@ -1,9 +1,10 @@
 // DescribeBalance, version 0: Moldau's own. Like DescribeLogDirs it needs Describe on the cluster, and names any topic.
 
-#include "describe_balance.h"
-
 #include <moldau/api/balance_port.h>
+#include <moldau/protocol/messages/describe_balance.h>
 #include <moldau/runtime/by_shard.h>
+
+#include "handlers.h"
 
 namespace moldau::api {
 

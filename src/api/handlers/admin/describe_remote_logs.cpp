@@ -1,9 +1,11 @@
 // DescribeRemoteLogs, version 0: Moldau's own. It shows the topics that the client may describe, and all to a broker.
 // The texts of problems name the store, so they need Describe on the cluster.
 
-#include "describe_remote_logs.h"
-
 #include <set>
+
+#include <moldau/protocol/messages/describe_remote_logs.h>
+
+#include "handlers.h"
 
 namespace moldau::api {
 

@@ -1,5 +1,3 @@
-#include "observation_apis.h"
-
 #include <cmath>
 #include <map>
 #include <set>

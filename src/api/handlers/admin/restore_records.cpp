@@ -1,7 +1,9 @@
 // RestoreRecords, version 0: Moldau's own. It needs ClusterAction, because the batches are not validated as those of
 // producers are. The response waits until all in-sync replicas have the log, and until it begins at LogStart.
 
-#include "restore_records.h"
+#include <moldau/protocol/messages/restore_records.h>
+
+#include "handlers.h"
 
 namespace moldau::api {
 namespace {

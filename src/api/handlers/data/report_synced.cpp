@@ -1,7 +1,9 @@
 // ReportSynced, version 0: Moldau's own. A follower that fetches ahead of its disk reports how far it has synced. The
 // partitions get no results, because the next Fetch repeats the report.
 
-#include "report_synced.h"
+#include <moldau/protocol/messages/report_synced.h>
+
+#include "handlers.h"
 
 namespace moldau::api {
 

@@ -8,7 +8,6 @@
 #include "../../api_entry.h"
 #include "../../change_log.h"
 #include "../controller_call.h"
-#include "security_apis.h"
 
 namespace moldau::api {
 namespace {
