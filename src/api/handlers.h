@@ -40,14 +40,12 @@ Answer<protocol::CreateTopicsResponse> create_topics(Call& call, protocol::Creat
 Answer<protocol::DeleteTopicsResponse> delete_topics(Call& call, protocol::DeleteTopicsRequest& request);
 Answer<protocol::DeleteRecordsResponse> delete_records(Call& call, protocol::DeleteRecordsRequest& request);
 Answer<protocol::CreatePartitionsResponse> create_partitions(Call& call, protocol::CreatePartitionsRequest& request);
-Answer<net::Response> elect_leaders(Call& call, protocol::ElectLeadersRequest& request);
 Answer<protocol::DescribeConfigsResponse> describe_configs(Call& call, protocol::DescribeConfigsRequest& request);
 Answer<protocol::AlterConfigsResponse> alter_configs(Call& call, protocol::AlterConfigsRequest& request);
 Answer<protocol::IncrementalAlterConfigsResponse> incremental_alter_configs(
     Call& call, protocol::IncrementalAlterConfigsRequest& request);
 Answer<protocol::ListConfigResourcesResponse> list_config_resources(Call& call,
                                                                     protocol::ListConfigResourcesRequest& request);
-Answer<net::Response> update_features(Call& call, protocol::UpdateFeaturesRequest& request);
 Answer<net::Response> unregister_broker(Call& call, protocol::UnregisterBrokerRequest& request);
 Answer<protocol::DescribeClientQuotasResponse> describe_client_quotas(Call& call,
                                                                       protocol::DescribeClientQuotasRequest& request);

@@ -31,7 +31,6 @@
 #include <moldau/protocol/messages/describe_topic_partitions.h>
 #include <moldau/protocol/messages/describe_transactions.h>
 #include <moldau/protocol/messages/describe_user_scram_credentials.h>
-#include <moldau/protocol/messages/elect_leaders.h>
 #include <moldau/protocol/messages/end_txn.h>
 #include <moldau/protocol/messages/fetch.h>
 #include <moldau/protocol/messages/find_coordinator.h>
@@ -60,7 +59,6 @@
 #include <moldau/protocol/messages/sync_group.h>
 #include <moldau/protocol/messages/txn_offset_commit.h>
 #include <moldau/protocol/messages/unregister_broker.h>
-#include <moldau/protocol/messages/update_features.h>
 #include <moldau/protocol/messages/write_txn_markers.h>
 
 #include "api_entry.h"
@@ -144,13 +142,11 @@ std::vector<ServedApi> all_apis() {
         off<protocol::SaslAuthenticateRequest, without_sasl>(),
         api<protocol::CreatePartitionsRequest, create_partitions>(),
         api<protocol::DeleteGroupsRequest, delete_groups>(),
-        api<protocol::ElectLeadersRequest, elect_leaders>(),
         api<protocol::IncrementalAlterConfigsRequest, incremental_alter_configs>(),
         api<protocol::OffsetDeleteRequest, offset_delete>(),
         api<protocol::DescribeClientQuotasRequest, describe_client_quotas>(),
         api<protocol::DescribeUserScramCredentialsRequest, describe_user_scram_credentials>(),
         api<protocol::DescribeQuorumRequest, describe_quorum>(),
-        api<protocol::UpdateFeaturesRequest, update_features>(),
         api<protocol::DescribeClusterRequest, describe_cluster>(),
         api<protocol::DescribeProducersRequest, describe_producers>(),
         api<protocol::UnregisterBrokerRequest, unregister_broker>(),

@@ -7,6 +7,7 @@
 #include <moldau/protocol/messages/broker_heartbeat.h>
 #include <moldau/protocol/messages/broker_registration.h>
 #include <moldau/protocol/messages/controller_registration.h>
+#include <moldau/protocol/messages/elect_leaders.h>
 #include <moldau/protocol/messages/end_quorum_epoch.h>
 #include <moldau/protocol/messages/envelope.h>
 #include <moldau/protocol/messages/fetch.h>
@@ -14,6 +15,7 @@
 #include <moldau/protocol/messages/list_partition_reassignments.h>
 #include <moldau/protocol/messages/remove_raft_voter.h>
 #include <moldau/protocol/messages/unregister_controller.h>
+#include <moldau/protocol/messages/update_features.h>
 #include <moldau/protocol/messages/update_raft_voter.h>
 #include <moldau/protocol/messages/vote.h>
 
@@ -76,16 +78,14 @@ Task<net::Response> decide_for_node(Call& call, Request& request) {
     co_return encode_response(call.request, *answer);
 }
 
-Task<net::Response> alter_reassignments(Call& call, protocol::AlterPartitionReassignmentsRequest& request) {
-    return answer_by_controller(call, request, patience_of(request.timeout_ms));
+/// Requests of administrators that the controller decides within their own timeout.
+template <class Request, Operation right = Operation::alter>
+Task<net::Response> pass_on(Call& call, Request& request) {
+    return answer_by_controller(call, request, patience_of(request.timeout_ms), right);
 }
 
 Task<net::Response> unregister_controller(Call& call, protocol::UnregisterControllerRequest& request) {
     return answer_by_controller(call, request, node::ActiveController::default_patience);
-}
-
-Task<net::Response> list_reassignments(Call& call, protocol::ListPartitionReassignmentsRequest& request) {
-    return answer_by_controller(call, request, patience_of(request.timeout_ms), Operation::describe);
 }
 
 template <class Request>
@@ -117,8 +117,11 @@ std::vector<ServedApi> controller_apis() {
             of_nodes<protocol::AllocateProducerIdsRequest>(),
             of_nodes<protocol::AlterPartitionRequest>(),
             of_nodes<protocol::AssignReplicasToDirsRequest>(),
-            api<protocol::AlterPartitionReassignmentsRequest, alter_reassignments>(),
-            api<protocol::ListPartitionReassignmentsRequest, list_reassignments>(),
+            api<protocol::ElectLeadersRequest, pass_on<protocol::ElectLeadersRequest>>(),
+            api<protocol::UpdateFeaturesRequest, pass_on<protocol::UpdateFeaturesRequest>>(),
+            api<protocol::AlterPartitionReassignmentsRequest, pass_on<protocol::AlterPartitionReassignmentsRequest>>(),
+            api<protocol::ListPartitionReassignmentsRequest,
+                pass_on<protocol::ListPartitionReassignmentsRequest, Operation::describe>>(),
             api<protocol::UnregisterControllerRequest, unregister_controller>(),
             api<protocol::EnvelopeRequest, envelope>()};
 }
