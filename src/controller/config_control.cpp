@@ -420,16 +420,16 @@ ApiError change_settings(const metadata::Image& image, const metadata::ConfigVie
     return {};
 }
 
-Steps alter_configs(const metadata::Image& image, const metadata::ConfigView& config,
-                    const protocol::IncrementalAlterConfigsRequest& request, const RandomBits& random,
-                    protocol::IncrementalAlterConfigsResponse& response) {
-    return alter_all(image, config, request, random, response);
+Steps Controller::decide(const protocol::IncrementalAlterConfigsRequest& request,
+                         protocol::IncrementalAlterConfigsResponse& response, Context context) {
+    const Frozen state(*this);
+    co_yield alter_all(state.image, state.config, request, context.random, response);
 }
 
-Steps alter_configs(const metadata::Image& image, const metadata::ConfigView& config,
-                    const protocol::AlterConfigsRequest& request, const RandomBits& random,
-                    protocol::AlterConfigsResponse& response) {
-    return alter_all(image, config, request, random, response);
+Steps Controller::decide(const protocol::AlterConfigsRequest& request, protocol::AlterConfigsResponse& response,
+                         Context context) {
+    const Frozen state(*this);
+    co_yield alter_all(state.image, state.config, request, context.random, response);
 }
 
 }  // namespace moldau::controller

@@ -46,11 +46,4 @@ VersionedRecord min_in_sync_of_cluster(const metadata::ConfigView& config);
 /// Of checking the settings of one resource.
 inline constexpr Effort settings_effort{20};
 
-Steps alter_configs(const metadata::Image& image, const metadata::ConfigView& config,
-                    const protocol::IncrementalAlterConfigsRequest& request, const RandomBits& random,
-                    protocol::IncrementalAlterConfigsResponse& response);
-Steps alter_configs(const metadata::Image& image, const metadata::ConfigView& config,
-                    const protocol::AlterConfigsRequest& request, const RandomBits& random,
-                    protocol::AlterConfigsResponse& response);
-
 }  // namespace moldau::controller

@@ -7,13 +7,7 @@
 #include "broker_sessions.h"
 #include "cluster_control.h"
 #include "config_control.h"
-#include "directory_control.h"
-#include "election_control.h"
-#include "feature_control.h"
-#include "isr_control.h"
 #include "leadership.h"
-#include "producer_id_control.h"
-#include "reassignment_control.h"
 #include "topic_control.h"
 
 namespace moldau::controller {
@@ -29,15 +23,6 @@ bool finalizes_eligible_leaders(const Records& records) {
 }
 
 }  // namespace
-
-/// The state at the start of a decision.
-struct Controller::Frozen {
-    explicit Frozen(const Controller& controller) : image(controller.image()), config(controller.config().at(image)) {}
-    Frozen(const Frozen&) = delete;
-
-    const metadata::Image image;
-    const metadata::ConfigView config;
-};
 
 Controller::Controller(ControllerOptions options, metadata::ImageBuilder state, std::int64_t now_ms)
     : options_(std::move(options)), builder_(std::move(state)) {
@@ -115,48 +100,6 @@ Outcome<protocol::CreatePartitionsResponse> Controller::handle(const protocol::C
     return TopicControl{image(), config(), context}.add_partitions(request);
 }
 
-Steps Controller::decide(const protocol::ElectLeadersRequest& request, protocol::ElectLeadersResponse& response,
-                         Context) {
-    const Frozen state(*this);
-    co_yield elect_leaders(state.image, state.config, request, sessions_->moved_brokers(), response);
-}
-
-Steps Controller::decide(const protocol::AlterPartitionRequest& request, protocol::AlterPartitionResponse& response,
-                         Context) {
-    const Frozen state(*this);
-    co_yield alter_partitions(state.image, state.config, request, response);
-}
-
-Steps Controller::decide(const protocol::AssignReplicasToDirsRequest& request,
-                         protocol::AssignReplicasToDirsResponse& response, Context) {
-    const Frozen state(*this);
-    co_yield assign_replicas_to_directories(state.image, state.config, request, response);
-}
-
-Steps Controller::decide(const protocol::AlterPartitionReassignmentsRequest& request,
-                         protocol::AlterPartitionReassignmentsResponse& response, Context) {
-    const Frozen state(*this);
-    co_yield alter_reassignments(state.image, state.config, request, response);
-}
-
-Steps Controller::decide(const protocol::ListPartitionReassignmentsRequest& request,
-                         protocol::ListPartitionReassignmentsResponse& response, Context) {
-    const Frozen state(*this);
-    co_yield list_reassignments(state.image, request, response);
-}
-
-Steps Controller::decide(const protocol::IncrementalAlterConfigsRequest& request,
-                         protocol::IncrementalAlterConfigsResponse& response, Context context) {
-    const Frozen state(*this);
-    co_yield alter_configs(state.image, state.config, request, context.random, response);
-}
-
-Steps Controller::decide(const protocol::AlterConfigsRequest& request, protocol::AlterConfigsResponse& response,
-                         Context context) {
-    const Frozen state(*this);
-    co_yield alter_configs(state.image, state.config, request, context.random, response);
-}
-
 Steps Controller::decide(const protocol::BrokerRegistrationRequest& request,
                          protocol::BrokerRegistrationResponse& response, Context context, bool previous_is_dead) {
     const Frozen state(*this);
@@ -184,16 +127,6 @@ Outcome<protocol::ControllerRegistrationResponse> Controller::handle(
 Outcome<protocol::UnregisterControllerResponse> Controller::handle(const protocol::UnregisterControllerRequest& request,
                                                                    const Context& context) {
     return ClusterControl{image(), config(), *sessions_, context}.unregister_controller(request);
-}
-
-Outcome<protocol::AllocateProducerIdsResponse> Controller::handle(const protocol::AllocateProducerIdsRequest& request,
-                                                                  const Context& context) {
-    return allocate_producer_ids(image(), request, context.random);
-}
-
-Outcome<protocol::UpdateFeaturesResponse> Controller::handle(const protocol::UpdateFeaturesRequest& request,
-                                                             const Context& context) {
-    return update_features(image(), config(), request, context.kraft_version);
 }
 
 void Controller::touch(NodeId broker, BrokerEpoch epoch, std::int64_t now_ms) {

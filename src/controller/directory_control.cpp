@@ -1,4 +1,6 @@
-#include "directory_control.h"
+// Brokers tell in which of their log directories they keep their replicas (AssignReplicasToDirs).
+
+#include <moldau/controller/controller.h>
 
 #include "cluster_control.h"
 #include "leadership.h"
@@ -44,16 +46,16 @@ struct Assignment {
 
 }  // namespace
 
-Steps assign_replicas_to_directories(const metadata::Image& image, const metadata::ConfigView& config,
-                                     const DirectoriesRequest& request, DirectoriesResponse& response) {
-    response.error_code = image.metadata_version() < metadata_version_with_directories
+Steps Controller::decide(const DirectoriesRequest& request, DirectoriesResponse& response, Context) {
+    const Frozen frozen(*this);
+    response.error_code = frozen.image.metadata_version() < metadata_version_with_directories
                               ? ErrorCode::unsupported_version
-                              : check_broker_epoch(image, request.broker_id, request.broker_epoch);
+                              : check_broker_epoch(frozen.image, request.broker_id, request.broker_epoch);
     if (response.error_code != ErrorCode::none) co_return;
-    const metadata::BrokerRegistration& broker = *image.find_broker(request.broker_id);
-    metadata::ImageBuilder state(image);
+    const metadata::BrokerRegistration& broker = *frozen.image.find_broker(request.broker_id);
+    metadata::ImageBuilder state(frozen.image);
     for (const DirectoriesRequest::DirectoryData& directory : request.directories) {
-        const Assignment assignment{state, config, broker, directory.id};
+        const Assignment assignment{state, frozen.config, broker, directory.id};
         DirectoriesResponse::DirectoryData& assigned = response.directories.emplace_back();
         assigned.id = directory.id;
         for (const DirectoriesRequest::TopicData& topic : directory.topics) {

@@ -1,6 +1,9 @@
-#include "election_control.h"
+// Elections that an administrator asks for (ElectLeaders).
+
+#include <moldau/controller/controller.h>
 
 #include "api_error.h"
+#include "broker_sessions.h"
 #include "leadership.h"
 #include "partition_change.h"
 
@@ -53,18 +56,20 @@ void tell(ElectLeadersResponse::ReplicaElectionResult& result, PartitionIndex in
 
 }  // namespace
 
-Steps elect_leaders(const metadata::Image& image, const metadata::ConfigView& config,
-                    const ElectLeadersRequest& request, std::set<NodeId> moved, ElectLeadersResponse& response) {
+Steps Controller::decide(const ElectLeadersRequest& request, ElectLeadersResponse& response, Context) {
+    const Frozen frozen(*this);
+    const std::set<NodeId> moved = sessions_->moved_brokers();
     Records records;
     if (request.election_type != preferred_election && request.election_type != unclean_election)
         response.error_code = ErrorCode::invalid_request;
     auto& results = response.replica_election_results;
     if (!request.topic_partitions) {
-        for (const auto& [name, topic] : image.topics_by_name) {
+        for (const auto& [name, topic] : frozen.image.topics_by_name) {
             auto& result = results.emplace_back();
             result.topic = protocol::Text(name);
             for (const auto& [index, partition] : topic->partitions) {
-                const ApiError error = elect(image, config, *topic, index, request.election_type, moved, records);
+                const ApiError error =
+                    elect(frozen.image, frozen.config, *topic, index, request.election_type, moved, records);
                 if (error.code != ErrorCode::election_not_needed) tell(result, index, error);
                 co_yield std::exchange(records, {});
                 co_yield Effort{};
@@ -75,14 +80,15 @@ Steps elect_leaders(const metadata::Image& image, const metadata::ConfigView& co
     for (const auto& wanted : *request.topic_partitions) {
         auto& result = results.emplace_back();
         result.topic = wanted.topic.owned();
-        const metadata::TopicPtr topic = image.find_topic(wanted.topic.view());
+        const metadata::TopicPtr topic = frozen.image.find_topic(wanted.topic.view());
         for (const PartitionIndex index : wanted.partitions) {
             if (topic == nullptr || topic->partitions.find(index) == nullptr) {
                 tell(result, index,
                      {ErrorCode::unknown_topic_or_partition,
                       fmt::format("there is no partition {} of a topic '{}'", index, wanted.topic)});
             } else {
-                tell(result, index, elect(image, config, *topic, index, request.election_type, moved, records));
+                tell(result, index,
+                     elect(frozen.image, frozen.config, *topic, index, request.election_type, moved, records));
             }
             co_yield std::exchange(records, {});
             co_yield Effort{};

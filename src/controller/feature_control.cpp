@@ -1,6 +1,8 @@
-#include "feature_control.h"
+// Finalised feature levels.
 
 #include <algorithm>
+
+#include <moldau/controller/controller.h>
 
 #include "api_error.h"
 #include "config_control.h"
@@ -88,25 +90,23 @@ ApiError check_update(const metadata::Image& image, const protocol::UpdateFeatur
 
 }  // namespace
 
-Outcome<protocol::UpdateFeaturesResponse> update_features(const metadata::Image& image,
-                                                          const metadata::ConfigView& config,
-                                                          const protocol::UpdateFeaturesRequest& request,
-                                                          std::int16_t kraft_version) {
+Outcome<protocol::UpdateFeaturesResponse> Controller::handle(const protocol::UpdateFeaturesRequest& request,
+                                                             const Context& context) {
     Outcome<protocol::UpdateFeaturesResponse> outcome;
     outcome.response.error_message.reset();
     ApiError first_error;
     Records settings;  // precede the levels that need them
     for (const auto& update : request.feature_updates) {
-        const ApiError error = check_update(image, request, update, kraft_version);
+        const ApiError error = check_update(image(), request, update, context.kraft_version);
         auto& result = outcome.response.results.emplace_back();
         result.feature = update.feature.owned();
         result.error_code = error.code;
         result.error_message = error_text(error);
         if (error.is_error() && !first_error.is_error()) first_error = error;
-        if (error.is_error() || update.max_version_level == image.feature_level(update.feature)) continue;
+        if (error.is_error() || update.max_version_level == image().feature_level(update.feature)) continue;
         if (update.feature == metadata::kraft_version_feature) continue;  // the driver has raft write it
         if (update.feature == metadata::elr_version_feature && update.max_version_level > 0)
-            std::ranges::move(settle_min_in_sync(image, config), std::back_inserter(settings));
+            std::ranges::move(settle_min_in_sync(image(), config()), std::back_inserter(settings));
         protocol::FeatureLevelRecord record;
         record.name = update.feature.owned();
         record.feature_level = update.max_version_level;

@@ -1,6 +1,8 @@
-#include "isr_control.h"
+// Changes of the in-sync replicas, which a partition's leader proposes (AlterPartition).
 
 #include <algorithm>
+
+#include <moldau/controller/controller.h>
 
 #include "cluster_control.h"
 #include "leadership.h"
@@ -128,11 +130,11 @@ class IsrChanges {
 
 }  // namespace
 
-Steps alter_partitions(const metadata::Image& image, const metadata::ConfigView& config, const Request& request,
-                       Response& response) {
-    response.error_code = check_broker_epoch(image, request.broker_id, request.broker_epoch);
+Steps Controller::decide(const Request& request, Response& response, Context) {
+    const Frozen frozen(*this);
+    response.error_code = check_broker_epoch(frozen.image, request.broker_id, request.broker_epoch);
     if (response.error_code != ErrorCode::none) co_return;
-    IsrChanges changes(image, config, request.broker_id);
+    IsrChanges changes(frozen.image, frozen.config, request.broker_id);
     for (const Request::TopicData& topic : request.topics) {
         Response::TopicData& result = response.topics.emplace_back();
         result.topic_id = topic.topic_id;

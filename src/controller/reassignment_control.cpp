@@ -1,6 +1,7 @@
-#include "reassignment_control.h"
+// Reassignments that an administrator starts, cancels and lists.
 
 #include <moldau/base/plural.h>
+#include <moldau/controller/controller.h>
 
 #include "api_error.h"
 #include "assignment.h"
@@ -109,13 +110,13 @@ void add_reassignments(const metadata::Topic& topic, const std::vector<Partition
 
 }  // namespace
 
-Steps alter_reassignments(const metadata::Image& image, const metadata::ConfigView& config,
-                          const AlterPartitionReassignmentsRequest& request,
-                          AlterPartitionReassignmentsResponse& response) {
+Steps Controller::decide(const AlterPartitionReassignmentsRequest& request,
+                         AlterPartitionReassignmentsResponse& response, Context) {
+    const Frozen frozen(*this);
     response.error_message.reset();
     response.allow_replication_factor_change = request.allow_replication_factor_change;
-    metadata::ImageBuilder state(image);
-    const Reassignments reassignments{state, config, request};
+    metadata::ImageBuilder state(frozen.image);
+    const Reassignments reassignments{state, frozen.config, request};
     for (const AlterPartitionReassignmentsRequest::ReassignableTopic& topic : request.topics) {
         auto& result = response.responses.emplace_back();
         result.name = topic.name.owned();
@@ -131,11 +132,12 @@ Steps alter_reassignments(const metadata::Image& image, const metadata::ConfigVi
     }
 }
 
-Steps list_reassignments(const metadata::Image& image, const ListPartitionReassignmentsRequest& request,
-                         ListPartitionReassignmentsResponse& response) {
+Steps Controller::decide(const ListPartitionReassignmentsRequest& request, ListPartitionReassignmentsResponse& response,
+                         Context) {
+    const Frozen frozen(*this);
     response.error_message.reset();
     if (!request.topics) {
-        for (const auto& [name, topic] : image.topics_by_name) {
+        for (const auto& [name, topic] : frozen.image.topics_by_name) {
             const std::vector<PartitionIndex> moving = moving_indexes_of(*topic);
             add_reassignments(*topic, moving, response);
             co_yield Effort{1 + moving.size()};
@@ -143,7 +145,7 @@ Steps list_reassignments(const metadata::Image& image, const ListPartitionReassi
         co_return;
     }
     for (const auto& wanted : *request.topics) {
-        const metadata::TopicPtr topic = image.find_topic(wanted.name.view());
+        const metadata::TopicPtr topic = frozen.image.find_topic(wanted.name.view());
         if (topic != nullptr) add_reassignments(*topic, wanted.partition_indexes, response);
         co_yield Effort{1 + wanted.partition_indexes.size() / 10};
     }

@@ -134,6 +134,8 @@ class Controller {
                  Context context);
     Outcome<protocol::CreatePartitionsResponse> handle(const protocol::CreatePartitionsRequest& request,
                                                        const Context& context);
+    /// Preferred: the first replica leads again. Unclean: a partition without a leader gets any living replica.
+    /// The brokers of set_moved_brokers() take no partition from its leader.
     Steps decide(const protocol::ElectLeadersRequest& request, protocol::ElectLeadersResponse& response,
                  Context context);
     /// Changes the in-sync replicas as the partitions' leader proposes. The response tells each partition's new state.
@@ -168,6 +170,9 @@ class Controller {
                                                            const Context& context);
     Outcome<protocol::AllocateProducerIdsResponse> handle(const protocol::AllocateProducerIdsRequest& request,
                                                           const Context& context);
+    /// Raises levels within what works here and on all registered nodes, or lowers them if the request says so.
+    /// metadata.version and kraft.version are never lowered. A change of kraft.version is only checked: it has no
+    /// record.
     Outcome<protocol::UpdateFeaturesResponse> handle(const protocol::UpdateFeaturesRequest& request,
                                                      const Context& context);
 
@@ -218,7 +223,16 @@ class Controller {
     void check_invariants() const;
 
  private:
-    struct Frozen;
+    /// The state at the start of a decision.
+    struct Frozen {
+        explicit Frozen(const Controller& controller)
+            : image(controller.image()), config(controller.config().at(image)) {}
+        Frozen(const Frozen&) = delete;
+
+        const metadata::Image image;
+        const metadata::ConfigView config;
+    };
+
     metadata::ConfigView config() const;
 
     ControllerOptions options_;
