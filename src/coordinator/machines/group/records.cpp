@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include <moldau/base/assert.h>
 #include <moldau/protocol/records/consumer_group_member_metadata_key.h>
 #include <moldau/protocol/records/consumer_group_metadata_key.h>
 #include <moldau/protocol/records/group_metadata_value.h>
@@ -13,7 +14,6 @@
 namespace moldau::coordinator {
 namespace {
 
-using protocol::GroupMetadataKey;
 using protocol::GroupMetadataValue;
 using protocol::OffsetCommitKey;
 using protocol::OffsetCommitValue;
@@ -25,12 +25,6 @@ constexpr std::int16_t offset_version = 4;
 constexpr std::int16_t expiring_offset_version = 1;
 /// Keys of kind 0 are offsets, too, as Kafka wrote them before 0.9; they have the same fields.
 constexpr std::int16_t legacy_offset_kind = 0;
-
-Bytes group_key(std::string_view group_id) {
-    GroupMetadataKey key;
-    key.group = Text::borrow(group_id);
-    return encode_key(key);
-}
 
 Bytes offset_key(std::string_view group_id, std::string_view topic, PartitionIndex partition) {
     OffsetCommitKey key;
@@ -89,6 +83,23 @@ GroupRecordKey decode_group_key(const KeyLayout& layout, protocol::Reader& reade
 }
 
 }  // namespace
+
+Bytes write_key(GroupRecordKey::Kind kind, std::string_view group_id, std::string_view member) {
+    const auto layout = std::ranges::find(key_layouts, kind, &KeyLayout::kind);
+    MOLDAU_ASSERT(layout != key_layouts.end());
+    protocol::Writer writer;
+    writer.integer(layout->record_key);
+    if (layout->names_member) {
+        protocol::ConsumerGroupMemberMetadataKey{Text::borrow(group_id), Text::borrow(member)}.encode(writer, 0);
+    } else {
+        protocol::ConsumerGroupMetadataKey{Text::borrow(group_id)}.encode(writer, 0);
+    }
+    return writer.take();
+}
+
+Record tombstone(GroupRecordKey::Kind kind, std::string_view group_id, std::string_view member) {
+    return {write_key(kind, group_id, member), std::nullopt};
+}
 
 Result<GroupRecordKey> read_key(ByteView bytes) {
     protocol::Reader reader(bytes);
@@ -160,11 +171,11 @@ Record write_group_metadata(std::string_view group_id, const StoredMetadata& met
         member.subscription = protocol::Blob::borrow(stored.subscription);
         member.assignment = protocol::Blob::borrow(stored.assignment);
     }
-    return {group_key(group_id), encode_value(value, group_metadata_version)};
+    return {write_key(GroupRecordKey::Kind::group_metadata, group_id), encode_value(value, group_metadata_version)};
 }
 
 Record group_tombstone(std::string_view group_id) {
-    return {group_key(group_id), std::nullopt};
+    return tombstone(GroupRecordKey::Kind::group_metadata, group_id);
 }
 
 Record write_offset_commit(std::string_view group_id, std::string_view topic, PartitionIndex partition,

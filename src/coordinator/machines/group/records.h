@@ -9,7 +9,6 @@
 #include <moldau/base/result.h>
 #include <moldau/coordinator/machine.h>
 #include <moldau/protocol/record.h>
-#include <moldau/protocol/records/group_metadata_key.h>
 #include <moldau/protocol/records/offset_commit_key.h>
 
 #include "group_state.h"
@@ -59,6 +58,10 @@ Result<GroupRecordKey> read_key(ByteView key);
 Result<StoredMetadata> read_group_metadata(ByteView value);
 Result<CommittedOffset> read_offset_commit(ByteView value);
 
+/// `member` names the member or the regular expression, where the kind has one. Requires: a kind that describes a
+/// group.
+Bytes write_key(GroupRecordKey::Kind kind, std::string_view group_id, std::string_view member = {});
+Record tombstone(GroupRecordKey::Kind kind, std::string_view group_id, std::string_view member = {});
 Record write_group_metadata(std::string_view group_id, const StoredMetadata& metadata);
 Record group_tombstone(std::string_view group_id);
 Record write_offset_commit(std::string_view group_id, std::string_view topic, PartitionIndex partition,

@@ -4,18 +4,11 @@
 #include <utility>
 
 #include <moldau/base/assert.h>
-#include <moldau/protocol/records/consumer_group_current_member_assignment_key.h>
 #include <moldau/protocol/records/consumer_group_current_member_assignment_value.h>
-#include <moldau/protocol/records/consumer_group_member_metadata_key.h>
 #include <moldau/protocol/records/consumer_group_member_metadata_value.h>
-#include <moldau/protocol/records/consumer_group_metadata_key.h>
 #include <moldau/protocol/records/consumer_group_metadata_value.h>
-#include <moldau/protocol/records/consumer_group_partition_metadata_key.h>
-#include <moldau/protocol/records/consumer_group_regular_expression_key.h>
 #include <moldau/protocol/records/consumer_group_regular_expression_value.h>
-#include <moldau/protocol/records/consumer_group_target_assignment_member_key.h>
 #include <moldau/protocol/records/consumer_group_target_assignment_member_value.h>
-#include <moldau/protocol/records/consumer_group_target_assignment_metadata_key.h>
 #include <moldau/protocol/records/consumer_group_target_assignment_metadata_value.h>
 
 #include "../record_codec.h"
@@ -32,28 +25,6 @@ using protocol::Text;
 
 /// All values have this one alone.
 constexpr std::int16_t value_version = 0;
-
-template <class Key>
-Bytes group_key(std::string_view group_id) {
-    Key key;
-    key.group_id = Text::borrow(group_id);
-    return encode_key(key);
-}
-
-template <class Key>
-Bytes member_key(std::string_view group_id, std::string_view member_id) {
-    Key key;
-    key.group_id = Text::borrow(group_id);
-    key.member_id = Text::borrow(member_id);
-    return encode_key(key);
-}
-
-Bytes regex_key(std::string_view group_id, std::string_view regex) {
-    protocol::ConsumerGroupRegularExpressionKey key;
-    key.group_id = Text::borrow(group_id);
-    key.regular_expression = Text::borrow(regex);
-    return encode_key(key);
-}
 
 std::vector<ConsumerGroupCurrentMemberAssignmentValue::TopicPartitions> to_record(const AssignedByTopic& assigned) {
     std::vector<ConsumerGroupCurrentMemberAssignmentValue::TopicPartitions> topics;
@@ -125,15 +96,14 @@ Record write_epoch(std::string_view group_id, std::int32_t epoch, std::uint64_t 
     protocol::ConsumerGroupMetadataValue value;
     value.epoch = epoch;
     value.metadata_hash = static_cast<std::int64_t>(metadata_hash);
-    return {group_key<protocol::ConsumerGroupMetadataKey>(group_id), encode_value(value, value_version)};
+    return {write_key(Kind::consumer_epoch, group_id), encode_value(value, value_version)};
 }
 
 Record write_target_epoch(std::string_view group_id, std::int32_t epoch, Timestamp computed_at) {
     protocol::ConsumerGroupTargetAssignmentMetadataValue value;
     value.assignment_epoch = epoch;
     value.assignment_timestamp = computed_at;
-    return {group_key<protocol::ConsumerGroupTargetAssignmentMetadataKey>(group_id),
-            encode_value(value, value_version)};
+    return {write_key(Kind::consumer_target_epoch, group_id), encode_value(value, value_version)};
 }
 
 Record write_target(std::string_view group_id, std::string_view member_id, const Assignment& target) {
@@ -144,8 +114,7 @@ Record write_target(std::string_view group_id, std::string_view member_id, const
         topic.topic_id = assigned.topic_id;
         topic.partitions = assigned.partitions;
     }
-    return {member_key<protocol::ConsumerGroupTargetAssignmentMemberKey>(group_id, member_id),
-            encode_value(value, value_version)};
+    return {write_key(Kind::consumer_target, group_id, member_id), encode_value(value, value_version)};
 }
 
 Record write_subscription(std::string_view group_id, std::string_view member_id, const Subscription& subscription) {
@@ -166,8 +135,7 @@ Record write_subscription(std::string_view group_id, std::string_view member_id,
             classic.supported_protocols.push_back(
                 {Text::borrow(offer.protocol), protocol::Blob::borrow(offer.metadata)});
     }
-    return {member_key<protocol::ConsumerGroupMemberMetadataKey>(group_id, member_id),
-            encode_value(value, value_version)};
+    return {write_key(Kind::consumer_subscription, group_id, member_id), encode_value(value, value_version)};
 }
 
 Record write_progress(std::string_view group_id, std::string_view member_id, const MemberProgress& progress) {
@@ -177,8 +145,7 @@ Record write_progress(std::string_view group_id, std::string_view member_id, con
     value.state = std::to_underlying(progress.state);
     value.assigned_partitions = to_record(progress.assigned);
     value.partitions_pending_revocation = to_record(progress.revoking);
-    return {member_key<protocol::ConsumerGroupCurrentMemberAssignmentKey>(group_id, member_id),
-            encode_value(value, value_version)};
+    return {write_key(Kind::consumer_progress, group_id, member_id), encode_value(value, value_version)};
 }
 
 Record write_regex(std::string_view group_id, std::string_view regex, const ResolvedRegex& resolved) {
@@ -186,27 +153,7 @@ Record write_regex(std::string_view group_id, std::string_view regex, const Reso
     for (const std::string& topic : resolved.topics) value.topics.push_back(Text::borrow(topic));
     value.version = resolved.image_version;
     value.timestamp = resolved.resolved_at;
-    return {regex_key(group_id, regex), encode_value(value, value_version)};
-}
-
-Record tombstone(Kind kind, std::string_view group_id, std::string_view member) {
-    switch (kind) {
-        case Kind::consumer_epoch:
-            return {group_key<protocol::ConsumerGroupMetadataKey>(group_id), std::nullopt};
-        case Kind::consumer_partition_metadata:
-            return {group_key<protocol::ConsumerGroupPartitionMetadataKey>(group_id), std::nullopt};
-        case Kind::consumer_target_epoch:
-            return {group_key<protocol::ConsumerGroupTargetAssignmentMetadataKey>(group_id), std::nullopt};
-        case Kind::consumer_subscription:
-            return {member_key<protocol::ConsumerGroupMemberMetadataKey>(group_id, member), std::nullopt};
-        case Kind::consumer_target:
-            return {member_key<protocol::ConsumerGroupTargetAssignmentMemberKey>(group_id, member), std::nullopt};
-        case Kind::consumer_progress:
-            return {member_key<protocol::ConsumerGroupCurrentMemberAssignmentKey>(group_id, member), std::nullopt};
-        default:
-            MOLDAU_ASSERT(kind == Kind::consumer_regex);
-            return {regex_key(group_id, member), std::nullopt};
-    }
+    return {write_key(Kind::consumer_regex, group_id, regex), encode_value(value, value_version)};
 }
 
 Result<> replay(ConsumerGroup& group, const GroupRecordKey& key, ByteView value, Timestamp written_at) {

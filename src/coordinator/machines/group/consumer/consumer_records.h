@@ -18,9 +18,6 @@ Record write_subscription(std::string_view group_id, std::string_view member_id,
 Record write_progress(std::string_view group_id, std::string_view member_id, const MemberProgress& progress);
 Record write_regex(std::string_view group_id, std::string_view regex, const ResolvedRegex& resolved);
 
-/// `member` names the member or the regular expression, where the kind has one.
-Record tombstone(GroupRecordKey::Kind kind, std::string_view group_id, std::string_view member = {});
-
 /// Requires: a key of a consumer group. Errors: corrupt.
 Result<> replay(ConsumerGroup& group, const GroupRecordKey& key, ByteView value, Timestamp written_at);
 /// Replays a tombstone, except that of the group's epoch, which ends the group.

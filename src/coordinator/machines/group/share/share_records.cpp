@@ -2,17 +2,11 @@
 
 #include <algorithm>
 
-#include <moldau/protocol/records/share_group_current_member_assignment_key.h>
 #include <moldau/protocol/records/share_group_current_member_assignment_value.h>
-#include <moldau/protocol/records/share_group_member_metadata_key.h>
 #include <moldau/protocol/records/share_group_member_metadata_value.h>
-#include <moldau/protocol/records/share_group_metadata_key.h>
 #include <moldau/protocol/records/share_group_metadata_value.h>
-#include <moldau/protocol/records/share_group_state_partition_metadata_key.h>
 #include <moldau/protocol/records/share_group_state_partition_metadata_value.h>
-#include <moldau/protocol/records/share_group_target_assignment_member_key.h>
 #include <moldau/protocol/records/share_group_target_assignment_member_value.h>
-#include <moldau/protocol/records/share_group_target_assignment_metadata_key.h>
 #include <moldau/protocol/records/share_group_target_assignment_metadata_value.h>
 
 #include "../record_codec.h"
@@ -22,17 +16,8 @@ namespace moldau::coordinator {
 namespace {
 
 using protocol::Text;
+using Kind = GroupRecordKey::Kind;
 using TopicPartitionsInfo = protocol::ShareGroupStatePartitionMetadataValue::TopicPartitionsInfo;
-
-template <class Key>
-Bytes key_of(std::string_view group) {
-    return encode_key(Key{.group_id = Text::borrow(group)});
-}
-
-template <class Key>
-Bytes key_of(std::string_view group, std::string_view member) {
-    return encode_key(Key{.group_id = Text::borrow(group), .member_id = Text::borrow(member)});
-}
 
 template <class Topic>
 SharedPartitions read_partitions(const std::vector<Topic>& topics) {
@@ -62,7 +47,7 @@ namespace share_group {
 
 Record epoch_record(std::string_view group, std::int32_t epoch, std::uint64_t metadata_hash) {
     const protocol::ShareGroupMetadataValue value{epoch, static_cast<std::int64_t>(metadata_hash)};
-    return {key_of<protocol::ShareGroupMetadataKey>(group), encode_value(value, 0)};
+    return {write_key(Kind::share_epoch, group), encode_value(value, 0)};
 }
 
 Record subscription_record(std::string_view group, std::string_view member, const ShareSubscription& subscription) {
@@ -70,50 +55,47 @@ Record subscription_record(std::string_view group, std::string_view member, cons
                                                   .client_id = Text::borrow(subscription.client_id),
                                                   .client_host = Text::borrow(subscription.client_host)};
     for (const std::string& topic : subscription.topics) value.subscribed_topic_names.push_back(Text::borrow(topic));
-    return {key_of<protocol::ShareGroupMemberMetadataKey>(group, member), encode_value(value, 0)};
+    return {write_key(Kind::share_subscription, group, member), encode_value(value, 0)};
 }
 
 Record target_epoch_record(std::string_view group, std::int32_t epoch, Timestamp assigned_at) {
     const protocol::ShareGroupTargetAssignmentMetadataValue value{epoch, assigned_at};
-    return {key_of<protocol::ShareGroupTargetAssignmentMetadataKey>(group), encode_value(value, 0)};
+    return {write_key(Kind::share_target_epoch, group), encode_value(value, 0)};
 }
 
 Record target_record(std::string_view group, std::string_view member, const SharedPartitions& target) {
     protocol::ShareGroupTargetAssignmentMemberValue value;
     append_partitions(target, value.topic_partitions);
-    return {key_of<protocol::ShareGroupTargetAssignmentMemberKey>(group, member), encode_value(value, 0)};
+    return {write_key(Kind::share_target, group, member), encode_value(value, 0)};
 }
 
 Record progress_record(std::string_view group, std::string_view member, const ShareProgress& progress) {
     protocol::ShareGroupCurrentMemberAssignmentValue value{.member_epoch = progress.epoch,
                                                            .previous_member_epoch = progress.previous_epoch};
     append_partitions(progress.assigned, value.assigned_partitions);
-    return {key_of<protocol::ShareGroupCurrentMemberAssignmentKey>(group, member), encode_value(value, 0)};
+    return {write_key(Kind::share_progress, group, member), encode_value(value, 0)};
 }
 
 Record state_partitions_record(std::string_view group, const StatePartitions& partitions) {
     protocol::ShareGroupStatePartitionMetadataValue value{.initializing_topics = write_topics(partitions.initializing),
                                                           .initialized_topics = write_topics(partitions.initialized)};
     for (const auto& [id, topic] : partitions.deleting) value.deleting_topics.push_back({id, Text::borrow(topic.name)});
-    return {key_of<protocol::ShareGroupStatePartitionMetadataKey>(group), encode_value(value, 0)};
+    return {write_key(Kind::share_state_partitions, group), encode_value(value, 0)};
 }
 
 void add_member_tombstones(std::string_view group, std::string_view member, std::vector<Record>& records) {
-    records.push_back({key_of<protocol::ShareGroupCurrentMemberAssignmentKey>(group, member), std::nullopt});
-    records.push_back({key_of<protocol::ShareGroupTargetAssignmentMemberKey>(group, member), std::nullopt});
-    records.push_back({key_of<protocol::ShareGroupMemberMetadataKey>(group, member), std::nullopt});
+    for (const Kind kind : {Kind::share_progress, Kind::share_target, Kind::share_subscription})
+        records.push_back(tombstone(kind, group, member));
 }
 
 void add_group_tombstones(std::string_view group, std::vector<Record>& records) {
-    records.push_back({key_of<protocol::ShareGroupTargetAssignmentMetadataKey>(group), std::nullopt});
-    records.push_back({key_of<protocol::ShareGroupStatePartitionMetadataKey>(group), std::nullopt});
-    records.push_back({key_of<protocol::ShareGroupMetadataKey>(group), std::nullopt});
+    for (const Kind kind : {Kind::share_target_epoch, Kind::share_state_partitions, Kind::share_epoch})
+        records.push_back(tombstone(kind, group));
 }
 
 }  // namespace share_group
 
 Result<> ShareGroup::replay(const GroupRecordKey& key, ByteView value, Timestamp /*written_at*/) {
-    using Kind = GroupRecordKey::Kind;
     if (key.kind == Kind::share_epoch) {
         MOLDAU_TRY(read, decode_value<protocol::ShareGroupMetadataValue>(value));
         epoch_ = read.epoch;
@@ -145,7 +127,6 @@ Result<> ShareGroup::replay(const GroupRecordKey& key, ByteView value, Timestamp
 }
 
 void ShareGroup::replay_tombstone(const GroupRecordKey& key) {
-    using Kind = GroupRecordKey::Kind;
     const std::string member = key.member.str();
     if (key.kind == Kind::share_subscription) members_.erase(member);
     if (key.kind == Kind::share_target) targets_.erase(member);

@@ -3,17 +3,11 @@
 #include <utility>
 
 #include <moldau/base/assert.h>
-#include <moldau/protocol/records/streams_group_current_member_assignment_key.h>
 #include <moldau/protocol/records/streams_group_current_member_assignment_value.h>
-#include <moldau/protocol/records/streams_group_member_metadata_key.h>
 #include <moldau/protocol/records/streams_group_member_metadata_value.h>
-#include <moldau/protocol/records/streams_group_metadata_key.h>
 #include <moldau/protocol/records/streams_group_metadata_value.h>
-#include <moldau/protocol/records/streams_group_target_assignment_member_key.h>
 #include <moldau/protocol/records/streams_group_target_assignment_member_value.h>
-#include <moldau/protocol/records/streams_group_target_assignment_metadata_key.h>
 #include <moldau/protocol/records/streams_group_target_assignment_metadata_value.h>
-#include <moldau/protocol/records/streams_group_topology_key.h>
 
 #include "../record_codec.h"
 
@@ -29,32 +23,6 @@ using TargetValue = protocol::StreamsGroupTargetAssignmentMemberValue;
 using protocol::Text;
 
 constexpr std::int16_t value_version = 0;
-
-template <class Key>
-Bytes key_with(std::string_view group_id, [[maybe_unused]] std::string_view member_id) {
-    Key key;
-    key.group_id = Text::borrow(group_id);
-    if constexpr (requires { key.member_id; }) key.member_id = Text::borrow(member_id);
-    return encode_key(key);
-}
-
-Bytes key_of(Kind kind, std::string_view group_id, std::string_view member_id = {}) {
-    switch (kind) {
-        case Kind::streams_epoch:
-            return key_with<protocol::StreamsGroupMetadataKey>(group_id, member_id);
-        case Kind::streams_topology:
-            return key_with<protocol::StreamsGroupTopologyKey>(group_id, member_id);
-        case Kind::streams_target_epoch:
-            return key_with<protocol::StreamsGroupTargetAssignmentMetadataKey>(group_id, member_id);
-        case Kind::streams_target:
-            return key_with<protocol::StreamsGroupTargetAssignmentMemberKey>(group_id, member_id);
-        case Kind::streams_metadata:
-            return key_with<protocol::StreamsGroupMemberMetadataKey>(group_id, member_id);
-        default:
-            MOLDAU_ASSERT(kind == Kind::streams_progress);
-            return key_with<protocol::StreamsGroupCurrentMemberAssignmentKey>(group_id, member_id);
-    }
-}
 
 std::vector<ProgressValue::TaskIds> with_epochs(const TaskSet& tasks) {
     auto list = to_task_ids<ProgressValue::TaskIds>(tasks);
@@ -146,24 +114,24 @@ Record write_epoch(std::string_view group_id, const GroupEpoch& epoch) {
         value.last_assignment_configs->push_back({Text::borrow(key), Text::borrow(text)});
     value.stored_description_topology_epoch = epoch.stored_description_epoch;
     value.failed_description_topology_epoch = epoch.failed_description_epoch;
-    return {key_of(Kind::streams_epoch, group_id), encode_value(value, value_version)};
+    return {write_key(Kind::streams_epoch, group_id), encode_value(value, value_version)};
 }
 
 Record write_topology(std::string_view group_id, const Topology& topology) {
-    return {key_of(Kind::streams_topology, group_id), encode_value(topology.record(), value_version)};
+    return {write_key(Kind::streams_topology, group_id), encode_value(topology.record(), value_version)};
 }
 
 Record write_target_epoch(std::string_view group_id, std::int32_t epoch, Timestamp computed_at) {
     TargetEpochValue value;
     value.assignment_epoch = epoch;
     value.assignment_timestamp = computed_at;
-    return {key_of(Kind::streams_target_epoch, group_id), encode_value(value, value_version)};
+    return {write_key(Kind::streams_target_epoch, group_id), encode_value(value, value_version)};
 }
 
 Record write_target(std::string_view group_id, std::string_view member_id, const Tasks& target) {
     TargetValue value;
     set_task_ids<TargetValue::TaskIds>(value, target);
-    return {key_of(Kind::streams_target, group_id, member_id), encode_value(value, value_version)};
+    return {write_key(Kind::streams_target, group_id, member_id), encode_value(value, value_version)};
 }
 
 Record write_metadata(std::string_view group_id, std::string_view member_id, const MemberMetadata& metadata) {
@@ -179,7 +147,7 @@ Record write_metadata(std::string_view group_id, std::string_view member_id, con
         value.user_endpoint = MetadataValue::Endpoint{Text::borrow(metadata.endpoint->host), metadata.endpoint->port};
     for (const auto& [key, text] : metadata.client_tags)
         value.client_tags.push_back({Text::borrow(key), Text::borrow(text)});
-    return {key_of(Kind::streams_metadata, group_id, member_id), encode_value(value, value_version)};
+    return {write_key(Kind::streams_metadata, group_id, member_id), encode_value(value, value_version)};
 }
 
 Record write_progress(std::string_view group_id, std::string_view member_id, const Progress& progress) {
@@ -194,11 +162,7 @@ Record write_progress(std::string_view group_id, std::string_view member_id, con
     value.active_tasks_pending_revocation = with_epochs(progress.revoking[Role::active]);
     value.standby_tasks_pending_revocation = to_task_ids<TaskIds>(progress.revoking[Role::standby]);
     value.warmup_tasks_pending_revocation = to_task_ids<TaskIds>(progress.revoking[Role::warmup]);
-    return {key_of(Kind::streams_progress, group_id, member_id), encode_value(value, value_version)};
-}
-
-Record tombstone(Kind kind, std::string_view group_id, std::string_view member_id) {
-    return {key_of(kind, group_id, member_id), std::nullopt};
+    return {write_key(Kind::streams_progress, group_id, member_id), encode_value(value, value_version)};
 }
 
 Result<> StreamsGroup::replay(const GroupRecordKey& key, ByteView value, Timestamp written_at) {

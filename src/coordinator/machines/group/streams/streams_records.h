@@ -15,7 +15,4 @@ Record write_target(std::string_view group_id, std::string_view member_id, const
 Record write_metadata(std::string_view group_id, std::string_view member_id, const MemberMetadata& metadata);
 Record write_progress(std::string_view group_id, std::string_view member_id, const Progress& progress);
 
-/// Requires: a kind of streams groups, and `member_id` if its key has one.
-Record tombstone(GroupRecordKey::Kind kind, std::string_view group_id, std::string_view member_id = {});
-
 }  // namespace moldau::coordinator::streams
