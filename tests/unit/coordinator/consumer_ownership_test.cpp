@@ -81,9 +81,9 @@ class ConsumerOwnership : public testing::Test {
         for (const Record& record : out.records) {
             const auto key = read_key(record.key);
             if (record.value) {
-                EXPECT_TRUE(consumer::replay(*group.as<ConsumerGroup>(), *key, *record.value, Timestamp(0)));
+                EXPECT_TRUE(group.managed->replay(*key, *record.value, Timestamp(0)));
             } else {
-                consumer::replay_tombstone(*group.as<ConsumerGroup>(), *key);
+                group.managed->replay_tombstone(*key);
             }
         }
         world.group = std::move(*group.as<ConsumerGroup>());

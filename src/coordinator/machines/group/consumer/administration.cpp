@@ -52,13 +52,6 @@ ErrorCode CommitCheck::error_for(const TopicId& topic, PartitionIndex index) con
     return held != nullptr && epoch_ >= held->epoch ? ErrorCode::none : stale(*behind_);
 }
 
-ErrorCode check_fetch(const ConsumerGroup& group, const std::optional<protocol::Text>& member_id, std::int32_t epoch) {
-    if (!member_id && epoch < 0) return ErrorCode::none;
-    const ConsumerMember* member = group.find(member_id ? member_id->view() : std::string_view());
-    if (member == nullptr) return ErrorCode::unknown_member_id;
-    return epoch == member->progress.epoch ? ErrorCode::none : stale(*member);
-}
-
 std::size_t described_bytes(const ConsumerGroup& group) {
     std::size_t bytes = sizeof(DescribedConsumerGroup);
     for (const auto& [id, member] : group.members()) {
@@ -108,3 +101,15 @@ DescribedConsumerGroup describe(const Turn& turn, const Group& group) {
 }
 
 }  // namespace moldau::coordinator::consumer
+
+namespace moldau::coordinator {
+
+protocol::ErrorCode ConsumerGroup::check_fetch(const std::optional<protocol::Text>& member_id,
+                                               std::int32_t epoch) const {
+    if (!member_id && epoch < 0) return protocol::ErrorCode::none;
+    const ConsumerMember* member = find(member_id ? member_id->view() : std::string_view());
+    if (member == nullptr) return protocol::ErrorCode::unknown_member_id;
+    return epoch == member->progress.epoch ? protocol::ErrorCode::none : consumer::stale(*member);
+}
+
+}  // namespace moldau::coordinator

@@ -61,10 +61,6 @@ void ConsumerGroup::set_target(std::string_view member_id, SharedAssignment targ
     targets_.insert_or_assign(std::string(member_id), std::move(target));
 }
 
-void ConsumerGroup::remove_target(std::string_view member_id) {
-    if (const auto found = targets_.find(member_id); found != targets_.end()) targets_.erase(found);
-}
-
 void ConsumerGroup::set_subscription(std::string_view member_id, Subscription subscription) {
     ConsumerMember& member = members_[std::string(member_id)];
     forget_instance(member.subscription, member_id);
@@ -94,14 +90,6 @@ void ConsumerGroup::forget_instance(const Subscription& subscription, std::strin
     if (!subscription.instance_id) return;
     const auto holder = static_members_.find(*subscription.instance_id);
     if (holder != static_members_.end() && holder->second == member_id) static_members_.erase(holder);
-}
-
-void ConsumerGroup::set_regex(std::string_view regex, ResolvedRegex resolved) {
-    regexes_.insert_or_assign(std::string(regex), std::move(resolved));
-}
-
-void ConsumerGroup::remove_regex(std::string_view regex) {
-    if (const auto found = regexes_.find(regex); found != regexes_.end()) regexes_.erase(found);
 }
 
 void ConsumerGroup::hold(const AssignedByTopic& partitions) {

@@ -147,6 +147,7 @@ class ConsumerGroup final : public ManagedGroup {
                                      std::int16_t version, const metadata::Image& image) const override;
     protocol::ErrorCode check_commit(const Group& group, const protocol::TxnOffsetCommitRequest& request,
                                      std::int16_t version, const metadata::Image& image) const override;
+    /// Whether a member with this epoch may learn offsets. Without both, anybody may.
     protocol::ErrorCode check_fetch(const std::optional<protocol::Text>& member_id, std::int32_t epoch) const override;
     std::optional<Timestamp> retained_from(const CommittedOffset& offset) const override;
     void on_loaded(Turn& turn, Group& group) override;
@@ -163,13 +164,9 @@ class ConsumerGroup final : public ManagedGroup {
     void set_epoch(std::int32_t epoch, std::uint64_t metadata_hash, Timestamp raised_at);
     void set_target_epoch(std::int32_t epoch, Timestamp computed_at);
     void set_target(std::string_view member_id, SharedAssignment target);
-    void remove_target(std::string_view member_id);
     void set_subscription(std::string_view member_id, Subscription subscription);
     void set_progress(std::string_view member_id, MemberProgress progress);
     void remove_member(std::string_view member_id);
-    void set_regex(std::string_view regex, ResolvedRegex resolved);
-    void remove_regex(std::string_view regex);
-    void set_has_partition_metadata(bool has) { has_partition_metadata_ = has; }
 
     /// Soft state: the metadata offset up to which changes of topics are known.
     Offset checked_metadata = no_offset;

@@ -1,8 +1,8 @@
 // ConsumerGroup as a ManagedGroup.
 
 #include "../group_invariants.h"
+#include "../records.h"
 #include "consumer_protocol.h"
-#include "consumer_records.h"
 
 namespace moldau::coordinator {
 namespace {
@@ -46,32 +46,12 @@ ErrorCode ConsumerGroup::check_commit(const Group& /*group*/, const protocol::Tx
     return is_known ? error : ErrorCode::illegal_generation;
 }
 
-ErrorCode ConsumerGroup::check_fetch(const std::optional<protocol::Text>& member_id, std::int32_t epoch) const {
-    return consumer::check_fetch(*this, member_id, epoch);
-}
-
 std::optional<Timestamp> ConsumerGroup::retained_from(const CommittedOffset& offset) const {
     return std::max(offset.committed_at, empty_since());
 }
 
 void ConsumerGroup::on_loaded(Turn& turn, Group& group) {
     consumer::on_loaded(turn, group);
-}
-
-void ConsumerGroup::on_timer(Turn& turn, Group& group, const TimerKey& key) {
-    consumer::on_timer(turn, group, key);
-}
-
-void ConsumerGroup::remove(Turn& turn, const Group& group) const {
-    consumer::remove(turn, group);
-}
-
-Result<> ConsumerGroup::replay(const GroupRecordKey& key, ByteView value, Timestamp written_at) {
-    return consumer::replay(*this, key, value, written_at);
-}
-
-void ConsumerGroup::replay_tombstone(const GroupRecordKey& key) {
-    consumer::replay_tombstone(*this, key);
 }
 
 void ConsumerGroup::on_write_failed(Turn& turn, const Group& group, const GroupRecordKey& key) {

@@ -34,14 +34,10 @@ protocol::ErrorCode heartbeat(Turn& turn, const Group& group, const protocol::He
 void leave(Turn& turn, Group& group, const protocol::LeaveGroupRequest& request,
            protocol::LeaveGroupResponse& response);
 
-/// A member has not done in time what it had to.
-void on_timer(Turn& turn, Group& group, const TimerKey& key);
 /// The group is what the log says: sessions begin.
 void on_loaded(Turn& turn, const Group& group);
 /// What was decided for the member could not be written: its timers run as before.
 void on_write_failed(Turn& turn, const Group& group, std::string_view member_id);
-/// Writes tombstones for all that is known of the group, except its offsets.
-void remove(Turn& turn, const Group& group);
 
 DescribedConsumerGroup describe(const Turn& turn, const Group& group);
 /// What that takes in memory at most.
@@ -82,9 +78,5 @@ class CommitCheck {
     const ConsumerMember* behind_ = nullptr;
     std::int32_t epoch_;
 };
-
-/// Whether a member with this epoch may learn offsets. Without both, anybody may.
-protocol::ErrorCode check_fetch(const ConsumerGroup& group, const std::optional<protocol::Text>& member_id,
-                                std::int32_t epoch);
 
 }  // namespace moldau::coordinator::consumer

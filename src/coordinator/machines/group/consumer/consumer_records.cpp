@@ -156,70 +156,78 @@ Record write_regex(std::string_view group_id, std::string_view regex, const Reso
     return {write_key(Kind::consumer_regex, group_id, regex), encode_value(value, value_version)};
 }
 
-Result<> replay(ConsumerGroup& group, const GroupRecordKey& key, ByteView value, Timestamp written_at) {
+}  // namespace moldau::coordinator::consumer
+
+namespace moldau::coordinator {
+
+Result<> ConsumerGroup::replay(const GroupRecordKey& key, ByteView value, Timestamp written_at) {
+    using Kind = GroupRecordKey::Kind;
     switch (key.kind) {
         case Kind::consumer_epoch: {
             MOLDAU_TRY(read, decode_value<protocol::ConsumerGroupMetadataValue>(value));
-            group.set_epoch(read.epoch, static_cast<std::uint64_t>(read.metadata_hash), written_at);
+            set_epoch(read.epoch, static_cast<std::uint64_t>(read.metadata_hash), written_at);
             return {};
         }
         case Kind::consumer_target_epoch: {
             MOLDAU_TRY(read, decode_value<protocol::ConsumerGroupTargetAssignmentMetadataValue>(value));
-            group.set_target_epoch(read.assignment_epoch, read.assignment_timestamp);
+            set_target_epoch(read.assignment_epoch, read.assignment_timestamp);
             return {};
         }
         case Kind::consumer_target: {
             MOLDAU_TRY(read, decode_value<protocol::ConsumerGroupTargetAssignmentMemberValue>(value));
-            group.set_target(key.member, read_target(read));
+            set_target(key.member, consumer::read_target(read));
             return {};
         }
         case Kind::consumer_subscription: {
-            MOLDAU_TRY(read, decode_value<ConsumerGroupMemberMetadataValue>(value));
-            group.set_subscription(key.member, from_record(read));
+            MOLDAU_TRY(read, decode_value<protocol::ConsumerGroupMemberMetadataValue>(value));
+            set_subscription(key.member, consumer::from_record(read));
             return {};
         }
         case Kind::consumer_progress: {
-            MOLDAU_TRY(read, decode_value<ConsumerGroupCurrentMemberAssignmentValue>(value));
-            group.set_progress(key.member,
-                               {.epoch = read.member_epoch,
-                                .previous_epoch = read.previous_member_epoch,
-                                .state = state_of(read.state),
-                                .assigned = from_record(read.assigned_partitions, read.member_epoch),
-                                .revoking = from_record(read.partitions_pending_revocation, read.member_epoch)});
+            MOLDAU_TRY(read, decode_value<protocol::ConsumerGroupCurrentMemberAssignmentValue>(value));
+            set_progress(key.member,
+                         {.epoch = read.member_epoch,
+                          .previous_epoch = read.previous_member_epoch,
+                          .state = consumer::state_of(read.state),
+                          .assigned = consumer::from_record(read.assigned_partitions, read.member_epoch),
+                          .revoking = consumer::from_record(read.partitions_pending_revocation, read.member_epoch)});
             return {};
         }
         case Kind::consumer_regex: {
             MOLDAU_TRY(read, decode_value<protocol::ConsumerGroupRegularExpressionValue>(value));
             ResolvedRegex resolved{.image_version = read.version, .resolved_at = read.timestamp};
-            for (const Text& topic : read.topics) resolved.topics.insert(topic.str());
-            group.set_regex(key.member, std::move(resolved));
+            for (const protocol::Text& topic : read.topics) resolved.topics.insert(topic.str());
+            regexes_.insert_or_assign(key.member.str(), std::move(resolved));
             return {};
         }
         default:
             MOLDAU_ASSERT(key.kind == Kind::consumer_partition_metadata);
-            group.set_has_partition_metadata(true);
+            has_partition_metadata_ = true;
             return {};
     }
 }
 
-void replay_tombstone(ConsumerGroup& group, const GroupRecordKey& key) {
+void ConsumerGroup::replay_tombstone(const GroupRecordKey& key) {
+    using Kind = GroupRecordKey::Kind;
     switch (key.kind) {
         case Kind::consumer_target_epoch:
-            return group.set_target_epoch(0, Timestamp(0));
+            return set_target_epoch(0, Timestamp(0));
         case Kind::consumer_target:
-            return group.remove_target(key.member);
+            targets_.erase(key.member.view());
+            return;
         case Kind::consumer_subscription:
-            return group.remove_member(key.member);
+            return remove_member(key.member);
         case Kind::consumer_progress:
             // The member goes with its subscription. After compaction this may be the first that is known of it.
-            if (group.find(key.member) != nullptr) group.set_progress(key.member, {});
+            if (find(key.member) != nullptr) set_progress(key.member, {});
             return;
         case Kind::consumer_regex:
-            return group.remove_regex(key.member);
+            regexes_.erase(key.member.view());
+            return;
         default:
             MOLDAU_ASSERT(key.kind == Kind::consumer_partition_metadata);
-            return group.set_has_partition_metadata(false);
+            has_partition_metadata_ = false;
     }
 }
 
-}  // namespace moldau::coordinator::consumer
+}  // namespace moldau::coordinator

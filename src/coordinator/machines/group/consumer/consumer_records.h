@@ -1,10 +1,8 @@
 #pragma once
-// The records of consumer groups in __consumer_offsets: how they are written, and what replaying one changes.
+// The records of consumer groups in __consumer_offsets: how they are written. ConsumerGroup replays them.
 
 #include <optional>
 #include <string_view>
-
-#include <moldau/base/result.h>
 
 #include "../records.h"
 #include "consumer_group.h"
@@ -17,10 +15,5 @@ Record write_target(std::string_view group_id, std::string_view member_id, const
 Record write_subscription(std::string_view group_id, std::string_view member_id, const Subscription& subscription);
 Record write_progress(std::string_view group_id, std::string_view member_id, const MemberProgress& progress);
 Record write_regex(std::string_view group_id, std::string_view regex, const ResolvedRegex& resolved);
-
-/// Requires: a key of a consumer group. Errors: corrupt.
-Result<> replay(ConsumerGroup& group, const GroupRecordKey& key, ByteView value, Timestamp written_at);
-/// Replays a tombstone, except that of the group's epoch, which ends the group.
-void replay_tombstone(ConsumerGroup& group, const GroupRecordKey& key);
 
 }  // namespace moldau::coordinator::consumer

@@ -59,8 +59,25 @@ std::string described(std::string_view member_id, const Subscription& subscripti
     return fmt::format("member {} at {}", member_id, host.substr(host.starts_with('/') ? 1 : 0));
 }
 
-void on_timer(Turn& turn, Group& group, const TimerKey& key) {
-    const ConsumerMember* member = group.as<ConsumerGroup>()->find(key.member);
+void on_loaded(Turn& turn, const Group& group) {
+    for (const auto& [id, member] : group.as<ConsumerGroup>()->members()) on_write_failed(turn, group, id);
+}
+
+void on_write_failed(Turn& turn, const Group& group, std::string_view member_id) {
+    const ConsumerMember* member = group.as<ConsumerGroup>()->find(member_id);
+    if (member == nullptr) return;
+    const auto& classic = member->subscription.classic;
+    turn.set_timer(session_key(group.id, member_id),
+                   classic ? classic->session_timeout_ms : settings_of(turn, group.id).session_timeout_ms);
+    set_rebalance_timer(turn, group.id, member_id, member->progress, member->subscription);
+}
+
+}  // namespace moldau::coordinator::consumer
+
+namespace moldau::coordinator {
+
+void ConsumerGroup::on_timer(Turn& turn, Group& group, const TimerKey& key) {
+    const ConsumerMember* member = find(key.member);
     if (member == nullptr) return;
     std::string_view reason;
     switch (key.kind) {
@@ -78,36 +95,23 @@ void on_timer(Turn& turn, Group& group, const TimerKey& key) {
             reason = "it did not ask for its assignment within its rebalance timeout";
             break;
     }
-    turn.out.note("group {}: {} is removed: {}", group.id, described(key.member, member->subscription), reason);
-    group.kind().departures.add(member->subscription, reason, turn.context.wall_time);
-    remove_members(turn, group, std::span(&key.member, 1));
+    turn.out.note("group {}: {} is removed: {}", group.id, consumer::described(key.member, member->subscription),
+                  reason);
+    departures.add(member->subscription, reason, turn.context.wall_time);
+    consumer::remove_members(turn, group, std::span(&key.member, 1));
 }
 
-void on_loaded(Turn& turn, const Group& group) {
-    for (const auto& [id, member] : group.as<ConsumerGroup>()->members()) on_write_failed(turn, group, id);
-}
-
-void on_write_failed(Turn& turn, const Group& group, std::string_view member_id) {
-    const ConsumerMember* member = group.as<ConsumerGroup>()->find(member_id);
-    if (member == nullptr) return;
-    const auto& classic = member->subscription.classic;
-    turn.set_timer(session_key(group.id, member_id),
-                   classic ? classic->session_timeout_ms : settings_of(turn, group.id).session_timeout_ms);
-    set_rebalance_timer(turn, group.id, member_id, member->progress, member->subscription);
-}
-
-void remove(Turn& turn, const Group& group) {
-    const ConsumerGroup& consumer = *group.as<ConsumerGroup>();
+void ConsumerGroup::remove(Turn& turn, const Group& group) const {
+    using Kind = GroupRecordKey::Kind;
     auto& records = turn.out.records;
-    for (const auto& [id, member] : consumer.members()) {
-        write_member_tombstones(turn, group.id, id);
-        cancel_timers(turn, group.id, id);
+    for (const auto& [id, member] : members_) {
+        consumer::write_member_tombstones(turn, group.id, id);
+        consumer::cancel_timers(turn, group.id, id);
     }
-    for (const auto& [regex, resolved] : consumer.regexes())
-        records.push_back(tombstone(Kind::consumer_regex, group.id, regex));
+    for (const auto& [regex, resolved] : regexes_) records.push_back(tombstone(Kind::consumer_regex, group.id, regex));
     records.push_back(tombstone(Kind::consumer_target_epoch, group.id));
     records.push_back(tombstone(Kind::consumer_partition_metadata, group.id));
     records.push_back(tombstone(Kind::consumer_epoch, group.id));
 }
 
-}  // namespace moldau::coordinator::consumer
+}  // namespace moldau::coordinator

@@ -155,7 +155,7 @@ void downgrade(Turn& turn, Group& group, std::span<const std::string> leaving) {
         members.push_back({std::move(converted), write_assignment(held_partitions(member.progress),
                                                                   said ? said->version : std::int16_t{0}, image)});
     }
-    remove(turn, group);
+    consumer.remove(turn, group);
     turn.out.note("group {} becomes a classic group again, members: {}", group.id, members.size());
     classic::take_over(turn, group, consumer.epoch(), std::move(members));
 }
