@@ -36,8 +36,11 @@ Timestamp expiry(const OffsetCommitRequest& request, Timestamp now) {
     return now + std::min(request.retention_time_ms, most);
 }
 
-CommittedOffset to_store(const Turn& turn, const OffsetCommitRequest& request, const TopicId& topic,
-                         const OffsetCommitRequest::OffsetCommitRequestPartition& partition) {
+Timestamp expiry(const TxnOffsetCommitRequest& /*request*/, Timestamp /*now*/) {
+    return no_timestamp;
+}
+
+CommittedOffset to_store(const Turn& turn, const auto& request, const TopicId& topic, const auto& partition) {
     const Timestamp now = turn.context.wall_time;
     return {.offset = partition.committed_offset,
             .leader_epoch = partition.committed_leader_epoch,
@@ -47,8 +50,7 @@ CommittedOffset to_store(const Turn& turn, const OffsetCommitRequest& request, c
             .topic_id = topic};
 }
 
-auto response_topic(const OffsetCommitRequest::OffsetCommitRequestTopic& topic, OffsetCommitResponse& response)
-    -> OffsetCommitResponse::OffsetCommitResponseTopic& {
+auto& response_topic(const auto& topic, auto& response) {
     auto& told = response.topics.emplace_back();
     told.name = topic.name.owned();
     told.topic_id = topic.topic_id;
@@ -138,19 +140,21 @@ std::string reason_of_expiry(const Turn& turn, const Group& group, const Committ
                        from == offset.committed_at ? "the last commit" : "the last member left", utc(from));
 }
 
+template <class Topic>
 struct Accepted {
-    const OffsetCommitRequest::OffsetCommitRequestTopic* topic;
-    const OffsetCommitRequest::OffsetCommitRequestPartition* partition;
+    const Topic* topic;
+    const decltype(Topic::partitions)::value_type* partition;
 };
 
 /// More do not fit into a batch of a usual size. All of them are written, also those that others supersede, as Apache
 /// Kafka does.
 constexpr std::size_t most_offsets_as_asked = 10'000;
 
-void keep_last_of_each(std::vector<Accepted>& accepted) {
+template <class Topic>
+void keep_last_of_each(std::vector<Accepted<Topic>>& accepted) {
     std::set<std::pair<std::string_view, PartitionIndex>> seen;
-    std::vector<Accepted> kept;
-    for (const Accepted& each : std::views::reverse(accepted))
+    std::vector<Accepted<Topic>> kept;
+    for (const Accepted<Topic>& each : std::views::reverse(accepted))
         if (seen.emplace(each.topic->name.view(), each.partition->partition_index).second) kept.push_back(each);
     std::ranges::reverse(kept);
     accepted = std::move(kept);
@@ -158,8 +162,9 @@ void keep_last_of_each(std::vector<Accepted>& accepted) {
 
 }  // namespace
 
-OffsetCommitResponse refuse_commit(const OffsetCommitRequest& request, ErrorCode error) {
-    OffsetCommitResponse response;
+template <class Request>
+Request::Response refuse_commit(const Request& request, ErrorCode error) {
+    typename Request::Response response;
     for (const auto& topic : request.topics) {
         auto& told = response_topic(topic, response);
         for (const auto& partition : topic.partitions) told.partitions.push_back({partition.partition_index, error});
@@ -167,10 +172,11 @@ OffsetCommitResponse refuse_commit(const OffsetCommitRequest& request, ErrorCode
     return response;
 }
 
-OffsetCommitResponse commit(Turn& turn, const Group& group, const OffsetCommitRequest& request) {
-    OffsetCommitResponse response;
+template <class Request>
+Request::Response commit(Turn& turn, const Group& group, const Request& request) {
+    typename Request::Response response;
     const auto limit = static_cast<std::size_t>(turn.options.max_offset_metadata_bytes);
-    std::vector<Accepted> accepted;
+    std::vector<Accepted<typename decltype(Request::topics)::value_type>> accepted;
     for (const auto& topic : request.topics) {
         auto& told = response_topic(topic, response);
         if (accepted.empty()) accepted.reserve(topic.partitions.size());
@@ -188,6 +194,11 @@ OffsetCommitResponse commit(Turn& turn, const Group& group, const OffsetCommitRe
                                                        to_store(turn, request, topic->topic_id, *partition)));
     return response;
 }
+
+template OffsetCommitResponse refuse_commit(const OffsetCommitRequest&, ErrorCode);
+template TxnOffsetCommitResponse refuse_commit(const TxnOffsetCommitRequest&, ErrorCode);
+template OffsetCommitResponse commit(Turn&, const Group&, const OffsetCommitRequest&);
+template TxnOffsetCommitResponse commit(Turn&, const Group&, const TxnOffsetCommitRequest&);
 
 OffsetsOfGroup fetch(const Group* group, const FetchOffsets& request) {
     OffsetsOfGroup response;
@@ -215,39 +226,6 @@ OffsetsOfGroup fetch(const Group* group, const FetchOffsets& request) {
 
 namespace {
 
-/// Offsets of a transaction are committed by the same rules. Borrows from `request`.
-OffsetCommitRequest as_commit(const TxnOffsetCommitRequest& request) {
-    OffsetCommitRequest commit;
-    commit.topics.reserve(request.topics.size());
-    for (const auto& topic : request.topics) {
-        auto& copy = commit.topics.emplace_back();
-        copy.name = Text::borrow(topic.name);
-        copy.topic_id = topic.topic_id;
-        copy.partitions.reserve(topic.partitions.size());
-        for (const auto& partition : topic.partitions) {
-            auto& offset = copy.partitions.emplace_back();
-            offset.partition_index = partition.partition_index;
-            offset.committed_offset = partition.committed_offset;
-            offset.committed_leader_epoch = partition.committed_leader_epoch;
-            if (partition.committed_metadata) offset.committed_metadata = Text::borrow(*partition.committed_metadata);
-        }
-    }
-    return commit;
-}
-
-TxnOffsetCommitResponse as_transactional(OffsetCommitResponse response) {
-    TxnOffsetCommitResponse result;
-    result.topics.reserve(response.topics.size());
-    for (auto& topic : response.topics) {
-        auto& copy = result.topics.emplace_back();
-        copy.name = std::move(topic.name);
-        copy.topic_id = topic.topic_id;
-        for (const auto& partition : topic.partitions)
-            copy.partitions.push_back({partition.partition_index, partition.error_code});
-    }
-    return result;
-}
-
 void erase(OffsetsByTopic& offsets, std::string_view topic, PartitionIndex partition) {
     const auto found = offsets.find(topic);
     if (found == offsets.end()) return;
@@ -256,14 +234,6 @@ void erase(OffsetsByTopic& offsets, std::string_view topic, PartitionIndex parti
 }
 
 }  // namespace
-
-TxnOffsetCommitResponse refuse_commit(const TxnOffsetCommitRequest& request, ErrorCode error) {
-    return as_transactional(refuse_commit(as_commit(request), error));
-}
-
-TxnOffsetCommitResponse commit(Turn& turn, const Group& group, const TxnOffsetCommitRequest& request) {
-    return as_transactional(commit(turn, group, as_commit(request)));
-}
 
 void forget(Group& group, std::string_view topic, PartitionIndex partition) {
     erase(group.offsets, topic, partition);

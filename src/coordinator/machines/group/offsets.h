@@ -9,15 +9,14 @@
 
 namespace moldau::coordinator::offsets {
 
-/// Everything refused with one error.
-protocol::OffsetCommitResponse refuse_commit(const protocol::OffsetCommitRequest& request, protocol::ErrorCode error);
-/// Of a partition that is named several times the last offset counts. Requires: who asks may commit.
-protocol::OffsetCommitResponse commit(Turn& turn, const Group& group, const protocol::OffsetCommitRequest& request);
+// `Request` is OffsetCommitRequest or TxnOffsetCommitRequest: offsets of a transaction follow the same rules.
 
-protocol::TxnOffsetCommitResponse refuse_commit(const protocol::TxnOffsetCommitRequest& request,
-                                                protocol::ErrorCode error);
-protocol::TxnOffsetCommitResponse commit(Turn& turn, const Group& group,
-                                         const protocol::TxnOffsetCommitRequest& request);
+/// Everything refused with one error.
+template <class Request>
+Request::Response refuse_commit(const Request& request, protocol::ErrorCode error);
+/// Of a partition that is named several times the last offset counts. Requires: who asks may commit.
+template <class Request>
+Request::Response commit(Turn& turn, const Group& group, const Request& request);
 
 /// A tombstone was replayed.
 void forget(Group& group, std::string_view topic, PartitionIndex partition);
