@@ -4,9 +4,17 @@
 #include <string_view>
 #include <vector>
 
+#include <fmt/format.h>
+
 #include <moldau/coordinator/group_status.h>
 
 namespace moldau::coordinator {
+
+/// Names a member for the log. Requires: `member` has a `client_host`.
+std::string described(std::string_view member_id, const auto& member) {
+    const std::string_view host = member.client_host;
+    return fmt::format("member {} at {}", member_id, host.substr(host.starts_with('/') ? 1 : 0));
+}
 
 class DepartureLog {
  public:

@@ -52,11 +52,6 @@ bool Member::says(const protocol::JoinGroupRequest& request) const {
     });
 }
 
-std::string Member::described() const {
-    return fmt::format("member {} at {}", id,
-                       std::string_view(client_host).substr(client_host.starts_with('/') ? 1 : 0));
-}
-
 ByteView Member::metadata_of(std::string_view protocol) const {
     const auto found = std::ranges::find(protocols, protocol, &MemberProtocol::name);
     return found == protocols.end() ? ByteView{} : ByteView(found->metadata);

@@ -59,7 +59,7 @@ struct Member {
     /// Empty where it does not offer `protocol`.
     ByteView metadata_of(std::string_view protocol) const;
     /// Names it in the log, with its client's address.
-    std::string described() const;
+    std::string described() const { return coordinator::described(id, *this); }
     /// A session that ends now does not end the membership.
     bool is_excused() const { return !is_new && (joining || syncing); }
 };

@@ -3,6 +3,7 @@
 #include "../consumer/consumer_protocol.h"
 #include "../machine_state.h"
 #include "classic_protocol.h"
+#include "round.h"
 
 namespace moldau::coordinator {
 namespace {
@@ -34,13 +35,7 @@ bool is_within_member_bounds(const protocol::JoinGroupRequest& request) {
 
 void GroupMachine::handle(Ticket ticket, const protocol::JoinGroupRequest& request, const Caller& caller,
                           const Context& context, GroupOutput& out) {
-    const auto refuse = [&](ErrorCode error) {
-        protocol::JoinGroupResponse response;
-        response.error_code = error;
-        response.protocol_name.reset();
-        response.member_id = request.member_id.owned();
-        out.answer(ticket, std::move(response));
-    };
+    const auto refuse = [&](ErrorCode error) { out.answer(ticket, classic::join_refusal(error, request.member_id)); };
     if (request.group_id.empty()) return refuse(ErrorCode::invalid_group_id);
     if (request.session_timeout_ms < state_->options.min_session_timeout_ms ||
         request.session_timeout_ms > state_->options.max_session_timeout_ms)
@@ -73,11 +68,8 @@ void GroupMachine::handle(Ticket ticket, const protocol::JoinGroupRequest& reque
 void GroupMachine::handle(Ticket ticket, const protocol::SyncGroupRequest& request, const Caller&,
                           const Context& context, GroupOutput& out) {
     Group* group = state_->find(request.group_id);
-    if (request.group_id.empty() || !admits_classic_members(group)) {
-        protocol::SyncGroupResponse response;
-        response.error_code = request.group_id.empty() ? ErrorCode::invalid_group_id : ErrorCode::unknown_member_id;
-        return out.answer(ticket, std::move(response));
-    }
+    if (request.group_id.empty()) return out.answer(ticket, classic::sync_refusal(ErrorCode::invalid_group_id));
+    if (!admits_classic_members(group)) return out.answer(ticket, classic::sync_refusal(ErrorCode::unknown_member_id));
     Turn turn = state_->turn(context, out);
     if (group->managed) return out.answer(ticket, consumer::sync(turn, *group, request));
     classic::sync(turn, *group, ticket, request);

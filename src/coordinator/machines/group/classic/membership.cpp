@@ -238,8 +238,7 @@ void dissolve(Turn& turn, Group& group) {
 }
 
 void forget(Turn& turn, const Group& group) {
-    turn.timers.cancel(join_key(group));
-    turn.timers.cancel(sync_key(group));
+    forget_round(turn, group);
     for (const auto& [id, member] : group.classic.members()) turn.timers.cancel(session_key(group, id));
     for (const std::string& id : group.classic.pending()) turn.timers.cancel(session_key(group, id));
 }

@@ -23,16 +23,8 @@ void take_over(Turn& turn, Group& group, std::int32_t generation, std::vector<Co
     for (const Convert& each : members) group.classic.add(each.member, stored.protocol_type);
     stored.protocol = group.classic.elect_protocol();
     stored.leader = group.classic.leader();
-    for (Convert& each : members) {
-        const Member& member = each.member;
-        const ByteView subscription = member.metadata_of(stored.protocol.value_or(""));
-        stored.members.emplace(member.id, StoredMember{.instance_id = member.instance_id,
-                                                       .client_id = member.client_id,
-                                                       .client_host = member.client_host,
-                                                       .rebalance_timeout_ms = member.rebalance_timeout_ms,
-                                                       .session_timeout_ms = member.session_timeout_ms,
-                                                       .subscription = Bytes(subscription.begin(), subscription.end()),
-                                                       .assignment = std::move(each.assignment)});
+    for (const auto& [member, assignment] : members) {
+        stored.members.emplace(member.id, stored_form(member, stored.protocol.value_or(""), assignment));
         renew_session(turn, group, member);
     }
     turn.out.records.push_back(write_group_metadata(group.id, stored));

@@ -37,21 +37,23 @@ protocol::SyncGroupResponse sync_refusal(protocol::ErrorCode error);
 void answer_join(Turn& turn, ClassicGroup& group, Member& member, protocol::JoinGroupResponse response);
 void answer_sync(Turn& turn, Member& member, protocol::SyncGroupResponse response);
 
+inline StoredMember stored_form(const Member& member, std::string_view protocol, ByteView assignment) {
+    const ByteView subscription = member.metadata_of(protocol);
+    return {.instance_id = member.instance_id,
+            .client_id = member.client_id,
+            .client_host = member.client_host,
+            .rebalance_timeout_ms = member.rebalance_timeout_ms,
+            .session_timeout_ms = member.session_timeout_ms,
+            .subscription = Bytes(subscription.begin(), subscription.end()),
+            .assignment = Bytes(assignment.begin(), assignment.end())};
+}
+
 /// What is to be stored of the group when `assignment_of(member)` gives what members have been assigned.
 template <class AssignmentOf>
 StoredMetadata to_store(const Group& group, AssignmentOf assignment_of) {
     StoredMetadata stored = without_members(group);
-    for (const auto& [id, member] : group.classic.members()) {
-        const ByteView subscription = member.metadata_of(stored.protocol.value_or(""));
-        const ByteView assignment = assignment_of(member);
-        stored.members.emplace(id, StoredMember{.instance_id = member.instance_id,
-                                                .client_id = member.client_id,
-                                                .client_host = member.client_host,
-                                                .rebalance_timeout_ms = member.rebalance_timeout_ms,
-                                                .session_timeout_ms = member.session_timeout_ms,
-                                                .subscription = Bytes(subscription.begin(), subscription.end()),
-                                                .assignment = Bytes(assignment.begin(), assignment.end())});
-    }
+    for (const auto& [id, member] : group.classic.members())
+        stored.members.emplace(id, stored_form(member, stored.protocol.value_or(""), assignment_of(member)));
     return stored;
 }
 

@@ -24,7 +24,7 @@ bool offers_what_others_do(const ConsumerGroup& group, const protocol::JoinGroup
         return std::ranges::all_of(group.members(), [&](const auto& entry) {
             const auto& classic = entry.second.subscription.classic;
             return !classic || entry.first == request.member_id.view() ||
-                   std::ranges::find(classic->offers, offer.name.view(), &ClassicMembership::Offer::protocol) !=
+                   std::ranges::find(classic->offers, offer.name.view(), &MemberProtocol::name) !=
                        classic->offers.end();
         });
     });
@@ -43,9 +43,7 @@ Subscription subscription_of(const protocol::JoinGroupRequest& request, const Em
                               .topics = said.topics,
                               .rebalance_timeout_ms = rebalance_timeout_ms(request)};
     if (request.group_instance_id) subscription.instance_id = request.group_instance_id->str();
-    ClassicMembership& classic = subscription.classic.emplace();
-    classic.session_timeout_ms = request.session_timeout_ms;
-    for (const auto& offer : request.protocols) classic.offers.push_back({offer.name.str(), offer.metadata.copy()});
+    subscription.classic = {request.session_timeout_ms, protocols_of(request)};
     return subscription;
 }
 
@@ -171,7 +169,7 @@ protocol::SyncGroupResponse sync(Turn& turn, const Group& group, const protocol:
     const auto& offer = classic.offers.front();
     const MemberProgress& progress = found.member->progress;
     if ((request.protocol_type && *request.protocol_type != consumer_protocol_type) ||
-        (request.protocol_name && *request.protocol_name != offer.protocol)) {
+        (request.protocol_name && *request.protocol_name != offer.name)) {
         response.error_code = ErrorCode::inconsistent_group_protocol;
     } else if (progress.epoch < consumer.target_epoch() && progress.state != MemberState::unrevoked_partitions) {
         await_join(turn, group, found);
@@ -182,7 +180,7 @@ protocol::SyncGroupResponse sync(Turn& turn, const Group& group, const protocol:
         const metadata::Image& image = *turn.context.image;
         const auto said = read_subscription(offer.metadata, image);
         response.protocol_type = protocol::Text(std::string(consumer_protocol_type));
-        response.protocol_name = protocol::Text(offer.protocol);
+        response.protocol_name = protocol::Text(offer.name);
         response.assignment = protocol::Blob(
             write_assignment(without_epochs(progress.assigned), said ? said->version : std::int16_t{0}, image));
     }

@@ -16,6 +16,7 @@
 #include <moldau/base/ids.h>
 
 #include "../assignors/assignors.h"
+#include "../classic/classic_group.h"
 #include "../group_kind.h"
 
 namespace moldau::coordinator {
@@ -34,13 +35,8 @@ const AssignedPartition* find_partition(const AssignedByTopic& assigned, const T
 
 /// A member's session timeout and offers, while it speaks the classic protocol.
 struct ClassicMembership {
-    struct Offer {
-        std::string protocol;
-        Bytes metadata;
-        bool operator==(const Offer&) const = default;
-    };
     std::int32_t session_timeout_ms = 0;
-    std::vector<Offer> offers{};
+    std::vector<MemberProtocol> offers{};
 
     bool operator==(const ClassicMembership&) const = default;
 };

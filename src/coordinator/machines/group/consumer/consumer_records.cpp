@@ -132,8 +132,7 @@ Record write_subscription(std::string_view group_id, std::string_view member_id,
         auto& classic = value.classic_member_metadata.emplace();
         classic.session_timeout_ms = subscription.classic->session_timeout_ms;
         for (const auto& offer : subscription.classic->offers)
-            classic.supported_protocols.push_back(
-                {Text::borrow(offer.protocol), protocol::Blob::borrow(offer.metadata)});
+            classic.supported_protocols.push_back({Text::borrow(offer.name), protocol::Blob::borrow(offer.metadata)});
     }
     return {write_key(Kind::consumer_subscription, group_id, member_id), encode_value(value, value_version)};
 }

@@ -54,11 +54,6 @@ std::string new_member_id(const Turn& turn) {
     return Uuid::from_halves(high, turn.context.random()).to_string();
 }
 
-std::string described(std::string_view member_id, const Subscription& subscription) {
-    const std::string_view host = subscription.client_host;
-    return fmt::format("member {} at {}", member_id, host.substr(host.starts_with('/') ? 1 : 0));
-}
-
 void on_loaded(Turn& turn, const Group& group) {
     for (const auto& [id, member] : group.as<ConsumerGroup>()->members()) on_write_failed(turn, group, id);
 }
@@ -95,8 +90,7 @@ void ConsumerGroup::on_timer(Turn& turn, Group& group, const TimerKey& key) {
             reason = "it did not ask for its assignment within its rebalance timeout";
             break;
     }
-    turn.out.note("group {}: {} is removed: {}", group.id, consumer::described(key.member, member->subscription),
-                  reason);
+    turn.out.note("group {}: {} is removed: {}", group.id, described(key.member, member->subscription), reason);
     departures.add(member->subscription, reason, turn.context.wall_time);
     consumer::remove_members(turn, group, std::span(&key.member, 1));
 }

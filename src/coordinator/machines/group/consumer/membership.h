@@ -43,7 +43,4 @@ void write_member_tombstones(Turn& turn, std::string_view group_id, std::string_
 /// They leave: the group's epoch rises, or it becomes a classic one. Requires: at least one, and all are members.
 void remove_members(Turn& turn, Group& group, std::span<const std::string> member_ids);
 
-/// Names a member in the log, with its client's address.
-std::string described(std::string_view member_id, const Subscription& subscription);
-
 }  // namespace moldau::coordinator::consumer

@@ -31,16 +31,13 @@ void add_free(MemberProgress& progress, const ConsumerGroup& group, const TopicI
 }
 
 Subscription subscription_of(const Member& member, const EmbeddedSubscription& said) {
-    Subscription subscription{.instance_id = member.instance_id,
-                              .rack_id = said.rack_id,
-                              .client_id = member.client_id,
-                              .client_host = member.client_host,
-                              .topics = said.topics,
-                              .rebalance_timeout_ms = member.rebalance_timeout_ms};
-    ClassicMembership& classic = subscription.classic.emplace();
-    classic.session_timeout_ms = member.session_timeout_ms;
-    for (const MemberProtocol& offered : member.protocols) classic.offers.push_back({offered.name, offered.metadata});
-    return subscription;
+    return {.instance_id = member.instance_id,
+            .rack_id = said.rack_id,
+            .client_id = member.client_id,
+            .client_host = member.client_host,
+            .topics = said.topics,
+            .rebalance_timeout_ms = member.rebalance_timeout_ms,
+            .classic = ClassicMembership{member.session_timeout_ms, member.protocols}};
 }
 
 /// Returns false if what the member says of itself, or was assigned, cannot be read.
@@ -147,9 +144,8 @@ void downgrade(Turn& turn, Group& group, std::span<const std::string> leaving) {
                          .client_id = subscription.client_id,
                          .client_host = subscription.client_host,
                          .rebalance_timeout_ms = subscription.rebalance_timeout_ms,
-                         .session_timeout_ms = subscription.classic->session_timeout_ms};
-        for (const auto& offer : subscription.classic->offers)
-            converted.protocols.push_back({offer.protocol, offer.metadata});
+                         .session_timeout_ms = subscription.classic->session_timeout_ms,
+                         .protocols = subscription.classic->offers};
         const auto said = read_subscription(subscription.classic->offers.front().metadata, image);
         // Not its target: a consumer that comes next must not get what this member has not given up.
         members.push_back({std::move(converted), write_assignment(held_partitions(member.progress),

@@ -41,11 +41,6 @@ void evict_member(Turn& turn, std::string_view group_id, const StreamsGroup& gro
     if (group.member_count() == 1) turn.out.records.push_back(write_target_epoch(group_id, next.epoch, Timestamp(0)));
 }
 
-std::string described(std::string_view member_id, const MemberMetadata& metadata) {
-    const std::string_view host = metadata.client_host;
-    return fmt::format("member {} at {}", member_id, host.substr(host.starts_with('/') ? 1 : 0));
-}
-
 void StreamsGroup::on_loaded(Turn& turn, Group& group) {
     for (const auto& [id, member] : members_) restart_timers(turn, group.id, id, member);
 }

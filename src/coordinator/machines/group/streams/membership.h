@@ -28,7 +28,4 @@ void erase_member(Turn& turn, std::string_view group_id, std::string_view member
 /// As erase_member(), and raises the group's epoch. Requires: it is a member.
 void evict_member(Turn& turn, std::string_view group_id, const StreamsGroup& group, std::string_view member_id);
 
-/// Names a member in the log, with its client's address.
-std::string described(std::string_view member_id, const MemberMetadata& metadata);
-
 }  // namespace moldau::coordinator::streams
