@@ -9,30 +9,16 @@ namespace moldau {
 namespace {
 
 void append_quoted(std::string& out, std::string_view text) {
+    constexpr std::string_view escaped = "\"\\\n\r\t";
+    constexpr std::string_view escapes = "\"\\nrt";
     out += '"';
     for (const char c : text) {
-        switch (c) {
-            case '"':
-                out += "\\\"";
-                break;
-            case '\\':
-                out += "\\\\";
-                break;
-            case '\n':
-                out += "\\n";
-                break;
-            case '\r':
-                out += "\\r";
-                break;
-            case '\t':
-                out += "\\t";
-                break;
-            default:
-                if (static_cast<unsigned char>(c) < 0x20) {
-                    fmt::format_to(std::back_inserter(out), "\\u{:04x}", static_cast<unsigned>(c));
-                } else {
-                    out += c;
-                }
+        if (static_cast<unsigned char>(c) >= 0x20 && c != '"' && c != '\\') {
+            out += c;
+        } else if (const std::size_t at = escaped.find(c); at != std::string_view::npos) {
+            out += {'\\', escapes[at]};
+        } else {
+            fmt::format_to(std::back_inserter(out), "\\u{:04x}", static_cast<unsigned>(c));
         }
     }
     out += '"';

@@ -16,13 +16,7 @@ struct ApiError {
     bool is_error() const { return code != protocol::ErrorCode::none; }
 };
 
-/// Nothing, or a text of its own.
-inline std::optional<protocol::Text> owned_text(const std::optional<std::string>& text) {
-    if (!text) return std::nullopt;
-    return protocol::Text(*text);
-}
-
-/// Likewise of its message, cut where it is too long for one.
+/// Returns its message, if any, cut where it is too long for a response.
 inline std::optional<protocol::Text> error_text(const ApiError& error) {
     if (!error.message) return std::nullopt;
     return protocol::error_text(*error.message);

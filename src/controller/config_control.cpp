@@ -339,7 +339,7 @@ protocol::MetadataRecord config_record(const ConfigResource& resource, const std
     record.resource_type = static_cast<std::int8_t>(resource.type);
     record.resource_name = resource.name;
     record.name = key;
-    record.value = owned_text(value);
+    record.value = value;
     return record;
 }
 

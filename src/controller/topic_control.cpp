@@ -196,7 +196,7 @@ class TopicCreation {
         for (const metadata::DescribedConfig& config : control_.config.describe_topic(own_)) {
             auto& described = result.configs->emplace_back();
             described.name = config.name;
-            described.value = owned_text(config.value);
+            described.value = config.value;
             described.read_only = config.read_only;
             described.config_source = static_cast<std::int8_t>(config.source);
             described.is_sensitive = config.sensitive;
@@ -280,7 +280,7 @@ Steps TopicControl::remove(const protocol::DeleteTopicsRequest& request,
     co_yield Grouping::together;
     const auto add = [&](std::optional<std::string> name, const TopicId& id, const ApiError& error) {
         auto& result = response.responses.emplace_back();
-        result.name = owned_text(name);
+        result.name = name;
         result.topic_id = id;
         result.error_code = error.code;
         result.error_message = error_text(error);

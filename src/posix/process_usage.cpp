@@ -1,4 +1,4 @@
-#include <cstdio>
+#include <fstream>
 #include <dirent.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -33,16 +33,12 @@ ProcessUsage process_usage() {
         usage.disk_read_bytes = static_cast<std::uint64_t>(times.ru_inblock) * block_bytes;
         usage.disk_written_bytes = static_cast<std::uint64_t>(times.ru_oublock) * block_bytes;
     }
-    if (std::FILE* statm = std::fopen("/proc/self/statm", "re")) {
-        const auto page_bytes = static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
-        unsigned long long total = 0;
-        unsigned long long resident = 0;
-        if (std::fscanf(statm, "%llu %llu", &total, &resident) == 2) {
-            usage.virtual_bytes = total * page_bytes;
-            usage.resident_bytes = resident * page_bytes;
-        }
-        std::fclose(statm);
-    }
+    const auto page_bytes = static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
+    std::uint64_t total_pages = 0;
+    std::uint64_t resident_pages = 0;
+    std::ifstream("/proc/self/statm") >> total_pages >> resident_pages;
+    usage.virtual_bytes = total_pages * page_bytes;
+    usage.resident_bytes = resident_pages * page_bytes;
     usage.open_files = count_open_files();
     rlimit limit{};
     if (::getrlimit(RLIMIT_NOFILE, &limit) == 0) usage.max_open_files = limit.rlim_cur;

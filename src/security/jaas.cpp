@@ -110,8 +110,7 @@ class JaasParser {
 }  // namespace
 
 std::string JaasEntry::option(std::string_view name) const {
-    const auto found = options.find(name);
-    return found == options.end() ? std::string() : found->second;
+    return property_of(options, name);
 }
 
 Result<JaasEntry> parse_jaas_entry(std::string_view text) {

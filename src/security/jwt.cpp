@@ -192,10 +192,10 @@ Result<Jwt> parse_jwt(std::string_view token) {
 
 Result<KeySet> parse_key_set(std::string_view json) {
     const auto document = parse_json(json);
-    const auto* list = document && document->is_object() ? document->get_object().if_contains("keys") : nullptr;
-    if (list == nullptr || !list->is_array()) return fail(Errc::invalid, "it is not a JSON object with \"keys\"");
+    const boost::json::array* list = document ? array_member(*document, "keys") : nullptr;
+    if (list == nullptr) return fail(Errc::invalid, "it is not a JSON object with \"keys\"");
     KeySet keys;
-    for (const boost::json::value& entry : list->get_array())
+    for (const boost::json::value& entry : *list)
         if (Key key = import_key(entry)) keys.emplace(string_member(entry, "kid").value_or(""), std::move(key));
     if (keys.empty())
         return fail(Errc::invalid, "it has no key for signatures by ECDSA or EdDSA, or by RSA with 2048 bits");

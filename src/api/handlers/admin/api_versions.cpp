@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include <moldau/base/text.h>
 #include <moldau/protocol/conditional_append.h>
 #include <moldau/protocol/lease_feature.h>
 #include <moldau/protocol/messages/api_versions.h>
@@ -20,15 +21,10 @@ constexpr std::int16_t first_own_api_key = protocol::DescribeMirrorsRequest::api
 constexpr std::int16_t first_version_with_client_software = 3;
 constexpr std::int16_t first_version_with_expected_node = 5;
 
-bool is_alphanumeric(char c) {
-    return (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z');
-}
-
 /// KIP-511: letters, digits, dots and hyphens, the latter two not at either end.
 bool is_client_software(std::string_view text) {
-    const auto inner = [](char c) { return is_alphanumeric(c) || c == '.' || c == '-'; };
-    return !text.empty() && is_alphanumeric(text.front()) && is_alphanumeric(text.back()) &&
-           std::ranges::all_of(text, inner);
+    return !text.empty() && is_letter_or_digit(text.front()) && is_letter_or_digit(text.back()) &&
+           is_plain_name(text, ".-");
 }
 
 /// KIP-1242: a client names the cluster and the node that it expects, both or neither. A broker that is another one

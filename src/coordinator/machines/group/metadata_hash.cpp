@@ -33,16 +33,12 @@ class HashInput {
     Bytes bytes_;
 };
 
-std::uint64_t half_of(const TopicId& id, std::size_t begin) {
-    std::uint64_t half = 0;
-    for (std::size_t i = begin; i < begin + 8; ++i) half = half << 8 | id.bytes[i];
-    return half;
-}
-
 std::uint64_t hash_of(const metadata::Image& image, const metadata::Topic& topic) {
     constexpr std::uint8_t format = 0;
     HashInput input;
-    input.add(format).add(half_of(topic.id, 0)).add(half_of(topic.id, 8)).add_text(topic.name);
+    input.add(format);
+    for (const std::size_t half : {0, 8}) input.add(load_big_endian<std::uint64_t>(&topic.id.bytes[half]));
+    input.add_text(topic.name);
     input.add(static_cast<std::uint32_t>(topic.partitions.size()));
     std::vector<std::string_view> racks;
     for (const auto& [index, partition] : topic.partitions) {

@@ -78,9 +78,7 @@ const OffsetsOfTopic* find_topic(const Group* group, std::string_view topic) {
 }
 
 const CommittedOffset* find_offset(const OffsetsOfTopic* offsets, PartitionIndex index) {
-    if (offsets == nullptr) return nullptr;
-    const auto found = offsets->find(index);
-    return found == offsets->end() ? nullptr : &found->second;
+    return offsets == nullptr ? nullptr : find_value(*offsets, index);
 }
 
 /// Calls `begin(topic, id)` for each topic that is asked for, and for each of its partitions `each(index, offset)`,

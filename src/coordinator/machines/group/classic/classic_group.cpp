@@ -112,8 +112,7 @@ Member& ClassicGroup::add(Member member, std::string_view protocol_type) {
     if (members_.empty()) protocol_type_ = protocol_type;
     if (!leader_) leader_ = member.id;
     if (member.instance_id) static_members_.insert_or_assign(*member.instance_id, member.id);
-    if (const auto pending = pending_joins_.find(member.id); pending != pending_joins_.end())
-        pending_joins_.erase(pending);
+    pending_joins_.erase(member.id);
     const auto [at, added] = members_.emplace(member.id, std::move(member));
     MOLDAU_ASSERT(added);
     count(at->second);
@@ -147,11 +146,8 @@ void ClassicGroup::set_joining(Member& member, std::optional<Ticket> joining) {
 }
 
 void ClassicGroup::remove(std::string_view member_id) {
-    const auto erase_from = [&](std::set<std::string, std::less<>>& ids) {
-        if (const auto at = ids.find(member_id); at != ids.end()) ids.erase(at);
-    };
-    erase_from(pending_joins_);
-    erase_from(awaited_syncs_);
+    pending_joins_.erase(member_id);
+    awaited_syncs_.erase(member_id);
     const auto found = members_.find(member_id);
     if (found == members_.end()) return;
     const bool led = leads(member_id);
@@ -167,8 +163,7 @@ Member& ClassicGroup::rename(std::string_view old_id, std::string new_id) {
     auto node = members_.extract(members_.find(old_id));
     MOLDAU_ASSERT(!node.empty() && node.mapped().instance_id);
     if (leads(old_id)) leader_ = new_id;
-    if (const auto awaited = awaited_syncs_.find(old_id); awaited != awaited_syncs_.end())
-        awaited_syncs_.erase(awaited);
+    awaited_syncs_.erase(old_id);
     static_members_.insert_or_assign(*node.mapped().instance_id, new_id);
     node.mapped().id = new_id;
     node.key() = std::move(new_id);

@@ -34,7 +34,7 @@ protocol::SyncGroupResponse assignment_answer(const ClassicGroup& classic, ByteV
 
 void note_synced(Turn& turn, Group& group, std::string_view member_id) {
     auto& awaited = group.classic.awaited_syncs();
-    if (const auto at = awaited.find(member_id); at != awaited.end()) awaited.erase(at);
+    awaited.erase(member_id);
     if (awaited.empty()) turn.timers.cancel(sync_key(group));
 }
 

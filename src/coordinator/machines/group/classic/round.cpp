@@ -15,11 +15,6 @@ namespace {
 /// Members may give a round no time at all.
 constexpr std::int32_t shortest_wait_ms = 1000;
 
-std::optional<Text> owned_name(const std::optional<std::string>& text) {
-    if (!text) return std::nullopt;
-    return Text(*text);
-}
-
 /// Members who have not come again in time are out; static ones may be away for longer.
 void remove_missing(Turn& turn, Group& group) {
     std::vector<std::string> missing;
@@ -156,8 +151,8 @@ protocol::JoinGroupResponse current_generation(const Group& group, const Member&
     const ClassicGroup& classic = group.classic;
     protocol::JoinGroupResponse response;
     response.generation_id = classic.generation();
-    response.protocol_type = owned_name(classic.protocol_type());
-    response.protocol_name = owned_name(classic.protocol());
+    response.protocol_type = classic.protocol_type();
+    response.protocol_name = classic.protocol();
     response.leader = Text(classic.leader().value_or(""));
     response.member_id = Text(member.id);
     if (!classic.leads(member.id)) return response;
@@ -165,7 +160,7 @@ protocol::JoinGroupResponse current_generation(const Group& group, const Member&
     for (const auto& [id, other] : classic.members()) {
         auto& told = response.members.emplace_back();
         told.member_id = Text(id);
-        told.group_instance_id = owned_name(other.instance_id);
+        told.group_instance_id = other.instance_id;
         const ByteView metadata = other.metadata_of(classic.protocol().value_or(""));
         told.metadata = protocol::Blob(Bytes(metadata.begin(), metadata.end()));
     }

@@ -1,6 +1,7 @@
 #include "embedded_protocol.h"
 
 #include <algorithm>
+#include <set>
 
 #include <moldau/protocol/reader.h>
 #include <moldau/protocol/records/consumer_protocol_assignment.h>
@@ -28,15 +29,17 @@ std::optional<std::pair<Message, std::int16_t>> read(ByteView bytes) {
 
 }  // namespace
 
+std::vector<std::string> sorted_names(const std::vector<protocol::Text>& names) {
+    const std::set<std::string_view> sorted(names.begin(), names.end());
+    return {sorted.begin(), sorted.end()};
+}
+
 std::optional<EmbeddedSubscription> read_subscription(ByteView bytes, const metadata::Image& image) {
     const auto said = read<protocol::ConsumerProtocolSubscription>(bytes);
     if (!said) return std::nullopt;
     const auto& [message, version] = *said;
-    EmbeddedSubscription subscription{.version = version, .rack_id = owned(message.rack_id)};
-    for (const protocol::Text& topic : message.topics) subscription.topics.push_back(topic.str());
-    std::ranges::sort(subscription.topics);
-    const auto repeated = std::ranges::unique(subscription.topics);
-    subscription.topics.erase(repeated.begin(), repeated.end());
+    EmbeddedSubscription subscription{
+        .version = version, .topics = sorted_names(message.topics), .rack_id = owned(message.rack_id)};
     subscription.owned.emplace();
     for (const auto& topic : message.owned_partitions)
         if (const metadata::TopicPtr known = image.find_topic(topic.topic.view()))

@@ -13,6 +13,9 @@
 
 namespace moldau::coordinator::consumer {
 
+/// Returns the names in order, each once.
+std::vector<std::string> sorted_names(const std::vector<protocol::Text>& names);
+
 struct EmbeddedSubscription {
     std::int16_t version = 0;
     std::vector<std::string> topics{};  ///< sorted, each once

@@ -6,6 +6,7 @@
 
 #include "../topic_expression.h"
 #include "consumer_records.h"
+#include "embedded_protocol.h"
 #include "member_update.h"
 #include "migration.h"
 
@@ -88,16 +89,6 @@ Refusal check_epoch(const MemberProgress& progress, const ConsumerGroupHeartbeat
 bool is_at(const Subscription& subscription, const Caller& caller) {
     const std::string_view host = subscription.client_host;
     return subscription.client_id == caller.client_id && host.starts_with('/') && host.substr(1) == caller.host;
-}
-
-std::vector<std::string> sorted_names(const std::vector<protocol::Text>& names) {
-    std::vector<std::string> sorted;
-    sorted.reserve(names.size());
-    for (const protocol::Text& name : names) sorted.push_back(name.str());
-    std::ranges::sort(sorted);
-    const auto repeated = std::ranges::unique(sorted);
-    sorted.erase(repeated.begin(), repeated.end());
-    return sorted;
 }
 
 /// What the request says of the member; what it leaves out stays. Returns nullopt if nothing changes.
