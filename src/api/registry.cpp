@@ -75,23 +75,11 @@ namespace {
 using protocol::ErrorCode;
 using runtime::Handler;
 
-/// An API that is listed and answered with an error, as Apache Kafka does while what it needs is off.
-struct Off {
-    ErrorCode error;
-    std::string_view message;
-};
-
-constexpr Off without_sasl{ErrorCode::illegal_sasl_state,
-                           "This listener has no SASL authentication: use security.protocol=PLAINTEXT or SSL."};
-
-template <const Off& why>
-void serve_off(Shell& /*shell*/, net::Request request, Handler<net::Response> done) {
-    std::move(done)(refuse(request, {why.error, why.message}));
-}
-
-template <class Request, const Off& why>
-ServedApi off() {
-    return api(Request::api_key, serve_off<why>);
+/// Serves the APIs of SASL on a listener without it. Like Apache Kafka, it lists them and responds with an error.
+void serve_without_sasl(Shell& /*shell*/, net::Request request, Handler<net::Response> done) {
+    std::move(done)(
+        refuse(request, {ErrorCode::illegal_sasl_state,
+                         "This listener has no SASL authentication: use security.protocol=PLAINTEXT or SSL."}));
 }
 
 /// librdkafka silently stops compressing unless Produce is advertised from version 0, which is not served.
@@ -123,7 +111,7 @@ std::vector<ServedApi> all_apis() {
         api<protocol::SyncGroupRequest, sync_group>(),
         api<protocol::DescribeGroupsRequest, describe_groups>(),
         api<protocol::ListGroupsRequest, list_groups>(),
-        off<protocol::SaslHandshakeRequest, without_sasl>(),
+        api(protocol::SaslHandshakeRequest::api_key, serve_without_sasl),
         api<protocol::ApiVersionsRequest, api_versions>(),
         api<protocol::CreateTopicsRequest, create_topics>(),
         api<protocol::DeleteTopicsRequest, delete_topics>(),
@@ -139,7 +127,7 @@ std::vector<ServedApi> all_apis() {
         api<protocol::AlterConfigsRequest, alter_configs>(),
         api<protocol::AlterReplicaLogDirsRequest, alter_replica_log_dirs>(),
         api<protocol::DescribeLogDirsRequest, describe_log_dirs>(),
-        off<protocol::SaslAuthenticateRequest, without_sasl>(),
+        api(protocol::SaslAuthenticateRequest::api_key, serve_without_sasl),
         api<protocol::CreatePartitionsRequest, create_partitions>(),
         api<protocol::DeleteGroupsRequest, delete_groups>(),
         api<protocol::IncrementalAlterConfigsRequest, incremental_alter_configs>(),

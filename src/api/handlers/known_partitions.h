@@ -13,33 +13,6 @@ namespace moldau::api {
 /// From here on OffsetCommit and OffsetFetch name topics by their ids alone.
 inline constexpr std::int16_t first_offsets_version_by_id = 10;
 
-/// Moves out of `topics` what is refused: without the right `operation`, or unknown. `refuse(topic, partition, error)`
-/// is called for each partition that is moved out. The remaining topics get their ids.
-template <class Topic, class Refuse>
-void keep_known_partitions(const Call& call, Operation operation, std::vector<Topic>& topics, Refuse refuse) {
-    using protocol::ErrorCode;
-    const metadata::Image& image = call.image();
-    std::vector<Topic> kept;
-    for (Topic& topic : topics) {
-        const bool allowed = call.allows(operation, ResourceType::topic, topic.name);
-        const metadata::TopicPtr known = allowed ? image.find_topic(topic.name.view()) : nullptr;
-        Topic rest = topic;
-        rest.partitions.clear();
-        if constexpr (requires { rest.topic_id; })  // it is stored with the offsets
-            if (known != nullptr) rest.topic_id = known->id;
-        for (auto& partition : topic.partitions) {
-            if (known != nullptr && known->partitions.find(partition.partition_index) != nullptr) {
-                rest.partitions.push_back(std::move(partition));
-            } else {
-                refuse(topic, partition.partition_index,
-                       allowed ? ErrorCode::unknown_topic_or_partition : ErrorCode::topic_authorization_failed);
-            }
-        }
-        if (!rest.partitions.empty()) kept.push_back(std::move(rest));
-    }
-    topics = std::move(kept);
-}
-
 /// An answer's entries for topics, in which what is refused here and what the coordinator answers of a topic stand
 /// together. Topics are told apart by their ids, or by their names.
 template <class Topics>
@@ -109,6 +82,34 @@ void resolve_ids(const Call& call, Request& request, AnsweredTopics<Topics>& ans
         }
     }
     request.topics = std::move(known);
+}
+
+/// Moves the partitions that are unknown, or that the client may not read, from `topics` to `answer`. The remaining
+/// topics get their ids.
+template <class Topic, class Topics>
+void keep_known_partitions(const Call& call, std::vector<Topic>& topics, AnsweredTopics<Topics>& answer) {
+    using protocol::ErrorCode;
+    const metadata::Image& image = call.image();
+    std::vector<Topic> kept;
+    for (Topic& topic : topics) {
+        const bool allowed = call.allows(Operation::read, ResourceType::topic, topic.name);
+        const metadata::TopicPtr known = allowed ? image.find_topic(topic.name.view()) : nullptr;
+        Topic rest = topic;
+        rest.partitions.clear();
+        if constexpr (requires { rest.topic_id; })  // it is stored with the offsets
+            if (known != nullptr) rest.topic_id = known->id;
+        for (auto& partition : topic.partitions) {
+            if (known != nullptr && known->partitions.find(partition.partition_index) != nullptr) {
+                rest.partitions.push_back(std::move(partition));
+            } else {
+                const ErrorCode error =
+                    allowed ? ErrorCode::unknown_topic_or_partition : ErrorCode::topic_authorization_failed;
+                answer.entry_of(topic).partitions.push_back({partition.partition_index, error});
+            }
+        }
+        if (!rest.partitions.empty()) kept.push_back(std::move(rest));
+    }
+    topics = std::move(kept);
 }
 
 }  // namespace moldau::api

@@ -30,10 +30,7 @@ Answer<OffsetCommitResponse> offset_commit(Call& call, OffsetCommitRequest& requ
         co_return response;
     }
     if (by_id) resolve_ids(call, request, answer);
-    keep_known_partitions(call, Operation::read, request.topics,
-                          [&](const auto& topic, PartitionIndex partition, ErrorCode error) {
-                              answer.entry_of(topic).partitions.push_back({partition, error});
-                          });
+    keep_known_partitions(call, request.topics, answer);
     // A round of a mirror may have begun before the promotion.
     if (is_of_mirror(call))
         std::erase_if(request.topics, [&](const auto& topic) {

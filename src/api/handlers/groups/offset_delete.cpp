@@ -14,10 +14,7 @@ Answer<protocol::OffsetDeleteResponse> offset_delete(Call& call, protocol::Offse
         co_return response;
     }
     AnsweredTopics answer(response.topics);
-    keep_known_partitions(call, Operation::read, request.topics,
-                          [&](const auto& topic, PartitionIndex partition, ErrorCode error) {
-                              answer.entry_of(topic).partitions.push_back({partition, error});
-                          });
+    keep_known_partitions(call, request.topics, answer);
     auto answered = co_await ask_group<protocol::OffsetDeleteResponse>(call, request.group_id, request);
     if (!answered || answered->error_code != ErrorCode::none) {
         response.topics.clear();

@@ -149,28 +149,16 @@ void tell_only_group(OffsetFetchResponse& response, const GroupRequest& asked, O
                      std::int16_t version) {
     constexpr std::int16_t first_version_with_error = 2;
     response.error_code = group.error_code;
-    const auto tell = [&](const protocol::Text& name) -> auto& {
-        auto& topic = response.topics.emplace_back();
-        topic.name = name.owned();
-        return topic;
-    };
     if (group.error_code != ErrorCode::none) {
         const bool is_told_by_itself = version >= first_version_with_error || !asked.topics;
         if (is_told_by_itself || least_size_of_answer(asked) > max_answer_bytes) return;
-        for (const auto& topic : *asked.topics) {
-            auto& told = tell(topic.name);
-            for (const PartitionIndex index : topic.partition_indexes) {
-                auto& partition = told.partitions.emplace_back();
-                partition.partition_index = index;
-                partition.committed_offset = no_offset;
-                partition.metadata = protocol::Text();
-                partition.error_code = group.error_code;
-            }
-        }
-        return;
+        group.topics.clear();
+        for (const auto& topic : *asked.topics)
+            group.topics.push_back(refused(topic.name, {}, topic.partition_indexes, group.error_code));
     }
     for (TopicAnswer& topic : group.topics) {
-        auto& told = tell(topic.name);
+        auto& told = response.topics.emplace_back();
+        told.name = topic.name.owned();
         for (auto& partition : topic.partitions) {
             auto& copy = told.partitions.emplace_back();
             copy.partition_index = partition.partition_index;

@@ -97,10 +97,7 @@ Answer<TxnOffsetCommitResponse> txn_offset_commit(Call& call, TxnOffsetCommitReq
         co_return response;
     }
     if (by_id) resolve_ids(call, request, answer);
-    keep_known_partitions(call, Operation::read, request.topics,
-                          [&](const auto& topic, PartitionIndex partition, ErrorCode error) {
-                              answer.entry_of(topic).partitions.push_back({partition, error});
-                          });
+    keep_known_partitions(call, request.topics, answer);
     if (request.topics.empty()) co_return response;
     if (request.group_id.empty()) {
         refuse_all(answer, request, ErrorCode::invalid_group_id);
