@@ -35,6 +35,8 @@ def settings_that_code_reads():
         read_code(path) for path in paths if path != views and not NOT_READERS.search(str(path.relative_to(ROOT)))
     )
     names = names_in(code)
+    for kind, name in re.findall(rf'group_interval\(config, "(\w+)", "({NAME})"', code):
+        names |= {f"group.{kind}.{bound}{name}" for bound in ("", "min.", "max.")}
     used_fields = set(re.findall(r"(?:\.|->)(\w+)", code))
     for statement in read_code(views).split(";"):
         field = re.match(r"\s*(?:set\()?config\.(\w+)", statement)

@@ -10,9 +10,7 @@
 #include <moldau/metadata/tiered_topics.h>
 #include <moldau/metadata/topic_name.h>
 
-#include "coordinators/consumer_group_options.h"
-#include "coordinators/share_group_options.h"
-#include "coordinators/streams_group_options.h"
+#include "coordinators/group_options.h"
 #include "life.h"
 
 namespace moldau::node {
