@@ -77,13 +77,14 @@ std::optional<CreateTopicsRequest::CreatableTopic> creatable_internal_topic(cons
     const node::Node& node = call.shell.node;
     const metadata::Image& image = call.image();
     const metadata::BrokerConfig config = node.config(image).broker();
+    const std::int16_t replicas = metadata::internal_topic_replicas(image, node.options().file, replicas_key(name));
     std::optional<CreateTopicsRequest::CreatableTopic> topic;
     if (name == metadata::consumer_offsets_topic) {
-        topic = offsets_topic(config, metadata::offsets_topic_replicas(image, node.options().file));
+        topic = offsets_topic(config, replicas);
     } else if (name == metadata::transaction_state_topic) {
-        topic = transactions_topic(config, metadata::transaction_topic_replicas(image, node.options().file));
+        topic = transactions_topic(config, replicas);
     } else if (name == metadata::share_group_state_topic) {
-        topic = share_state_topic(node.config(image), metadata::share_topic_replicas(image, node.options().file));
+        topic = share_state_topic(node.config(image), replicas);
     }
     if (topic) topic->name = protocol::Text(std::string(name));
     return topic;

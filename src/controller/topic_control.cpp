@@ -49,6 +49,13 @@ void set_initial_epochs(const metadata::MirrorTopic& mirror, Partition& partitio
     partition.partition_epoch = partition.leader_epoch.value();
 }
 
+ApiError none_is_active(PartitionIndex index) {
+    return {ErrorCode::invalid_replica_assignment,
+            fmt::format("All brokers specified in the manual partition assignment for partition {} are fenced or in "
+                        "controlled shutdown.",
+                        index)};
+}
+
 /// One topic of a request to create some.
 class TopicCreation {
  public:
@@ -148,12 +155,7 @@ class TopicCreation {
             }
             replication_factor = assignment.broker_ids.size();
             auto partition = new_partition(control_.image, assignment.broker_ids);
-            if (!partition) {
-                return {ErrorCode::invalid_replica_assignment,
-                        fmt::format("All brokers specified in the manual partition assignment for partition {} are "
-                                    "fenced or in controlled shutdown.",
-                                    assignment.partition_index)};
-            }
+            if (!partition) return none_is_active(assignment.partition_index);
             partitions_[assignment.partition_index] = *std::move(partition);
         }
         if (partitions_.begin()->first != PartitionIndex(0) ||
@@ -419,12 +421,8 @@ ApiError add_partitions_to(const TopicControl& control, const metadata::TopicRul
                 return error;
             }
             auto partition = new_partition(control.image, assignment.broker_ids);
-            if (!partition) {
-                return {ErrorCode::invalid_replica_assignment,
-                        fmt::format("All brokers specified in the manual partition assignment for partition {} are "
-                                    "fenced or in controlled shutdown.",
-                                    before + static_cast<std::int32_t>(partitions.size()))};
-            }
+            if (!partition)
+                return none_is_active(PartitionIndex(before + static_cast<std::int32_t>(partitions.size())));
             partitions.push_back(*std::move(partition));
         }
     } else {

@@ -18,13 +18,9 @@ std::size_t configured_controllers(const Properties& file);
 /// controllers.
 bool expects_other_nodes(const Properties& file);
 
-/// Returns how many replicas __consumer_offsets is created with: offsets.topic.replication.factor if it is set;
+/// Returns how many replicas an internal topic is created with: the value of its setting `key` if that is in `file`;
 /// otherwise one as long as this node is alone in its cluster, and Kafka's default of three in any other.
-std::int16_t offsets_topic_replicas(const Image& image, const Properties& file);
-/// Returns the same for __transaction_state, whose setting is transaction.state.log.replication.factor.
-std::int16_t transaction_topic_replicas(const Image& image, const Properties& file);
-/// Returns the same for __share_group_state, whose setting is share.coordinator.state.topic.replication.factor.
-std::int16_t share_topic_replicas(const Image& image, const Properties& file);
+std::int16_t internal_topic_replicas(const Image& image, const Properties& file, std::string_view key);
 
 /// Returns a sentence for each replication factor in `file` that a cluster of one node cannot reach. Empty if `file`
 /// says that there are other nodes.

@@ -7,7 +7,6 @@ namespace {
 
 constexpr std::string_view offsets_key = "offsets.topic.replication.factor";
 constexpr std::string_view transactions_key = "transaction.state.log.replication.factor";
-constexpr std::string_view shares_key = "share.coordinator.state.topic.replication.factor";
 
 BrokerConfig config_of(const Properties& file) {
     const Image no_dynamic_settings;
@@ -35,19 +34,11 @@ bool expects_other_nodes(const Properties& file) {
     return count_elements(file, "process.roles") == 1 || configured_controllers(file) > 1;
 }
 
-std::int16_t offsets_topic_replicas(const Image& image, const Properties& file) {
-    if (is_alone(image, file) && !file.contains(offsets_key)) return 1;
-    return config_of(file).offsets_topic_replication_factor;
-}
-
-std::int16_t transaction_topic_replicas(const Image& image, const Properties& file) {
-    if (is_alone(image, file) && !file.contains(transactions_key)) return 1;
-    return config_of(file).transaction_topic_replication_factor;
-}
-
-std::int16_t share_topic_replicas(const Image& image, const Properties& file) {
-    if (is_alone(image, file) && !file.contains(shares_key)) return 1;
-    return static_cast<std::int16_t>(parse_integer(ConfigView(image, no_node, file).broker_value(shares_key).value()));
+std::int16_t internal_topic_replicas(const Image& image, const Properties& file, std::string_view key) {
+    if (is_alone(image, file) && !file.contains(key)) return 1;
+    const Image no_dynamic_settings;
+    return static_cast<std::int16_t>(
+        parse_integer(ConfigView(no_dynamic_settings, no_node, file).broker_value(key).value()));
 }
 
 std::vector<std::string> unreachable_replication_factors(const Properties& file) {

@@ -6,6 +6,7 @@
 #include <moldau/metrics/shard_metrics.h>
 #include <moldau/node/controller_driver.h>
 #include <moldau/node/raft_driver.h>
+#include <moldau/runtime/milliseconds.h>
 
 #include "metadata_records.h"
 
@@ -24,10 +25,6 @@ constexpr std::size_t max_uncommitted_slices = 8;
 constexpr runtime::Duration stalled_commit_timeout = std::chrono::seconds(5);
 /// Of one decision. The log counts the others, unless they deserve a warning.
 constexpr std::size_t max_described_records = 1000;
-
-std::int64_t milliseconds_of(runtime::TimePoint time) {
-    return std::chrono::duration_cast<std::chrono::milliseconds>(time.time_since_epoch()).count();
-}
 
 std::unexpected<Error> not_active() {
     return fail(Errc::closed, "this node is not the active controller");
@@ -230,11 +227,11 @@ Task<void> ControllerDriver::fence_stale_brokers(runtime::TimePoint checked_at) 
         if (!controller_) return std::nullopt;
         const auto serving = std::ranges::count_if(controller_->image().brokers,
                                                    [](const auto& broker) { return !broker.second.fenced; });
-        return serving < 2 ? std::nullopt : controller_->find_stale_broker(milliseconds_of(checked_at));
+        return serving < 2 ? std::nullopt : controller_->find_stale_broker(runtime::to_ms(checked_at));
     };
     const auto withdraw = [&]() -> Decision {
         controller::Context then = context();
-        then.now_ms = milliseconds_of(checked_at);
+        then.now_ms = runtime::to_ms(checked_at);
         return {controller_->withdraw_stale_brokers(std::move(then)),
                 {.text = "several brokers have sent no heartbeat within broker.session.timeout.ms"}};
     };
@@ -292,7 +289,7 @@ void ControllerDriver::on_heartbeat(NodeId broker, BrokerEpoch epoch) {
 }
 
 controller::Context ControllerDriver::context() {
-    return {.now_ms = milliseconds_of(shard_.now()),
+    return {.now_ms = runtime::to_ms(shard_.now()),
             .next_offset = raft_.core().log_end(),
             .random = [this] { return shard_.random().next(); },
             .kraft_version = raft_.core().kraft_version(),

@@ -20,6 +20,10 @@ Image with_brokers(std::int32_t count) {
     return image;
 }
 
+std::int16_t offsets_topic_replicas(const Image& image, const Properties& file) {
+    return internal_topic_replicas(image, file, "offsets.topic.replication.factor");
+}
+
 TEST(OffsetsTopicReplicas, SingleNodeGetsOneUnlessSettingSaysOtherwise) {
     EXPECT_EQ(offsets_topic_replicas(with_brokers(1), single_node), 1);
     EXPECT_EQ(offsets_topic_replicas(with_brokers(1), {}), 1);
