@@ -61,8 +61,6 @@ struct TopicConfig {
     std::int32_t zstd_level = 3;
     std::int64_t delete_retention_ms = 86'400'000;
     std::int64_t file_delete_delay_ms = 60'000;
-    std::int64_t flush_messages = INT64_MAX;
-    std::int64_t flush_ms = INT64_MAX;
     std::int32_t index_interval_bytes = 4096;
     std::int64_t max_compaction_lag_ms = INT64_MAX;
     std::int32_t max_decompressed_message_bytes = 2'147'483'639;
@@ -79,7 +77,6 @@ struct TopicConfig {
     std::int32_t segment_index_bytes = 10'485'760;
     std::int64_t segment_jitter_ms = 0;
     std::int64_t segment_ms = 604'800'000;
-    bool unclean_leader_election = false;
     Durability durability = Durability::disk;
     std::string leader_throttled_replicas = "";
     std::string follower_throttled_replicas = "";
@@ -140,7 +137,6 @@ struct BrokerConfig {
     std::int32_t quorum_election_backoff_max_ms = 1'000;
     std::int32_t quorum_request_timeout_ms = 2'000;
     std::int32_t quorum_retry_backoff_ms = 20;
-    std::int32_t initial_registration_timeout_ms = 60'000;
     bool leader_rebalance_enabled = true;
     std::int64_t leader_imbalance_check_interval_s = 300;
     std::int64_t replica_lag_time_max_ms = 30'000;

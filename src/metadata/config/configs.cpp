@@ -148,7 +148,6 @@ BrokerConfig ConfigView::broker() const {
     set(config.quorum_election_backoff_max_ms, "controller.quorum.election.backoff.max.ms");
     set(config.quorum_request_timeout_ms, "controller.quorum.request.timeout.ms");
     set(config.quorum_retry_backoff_ms, "controller.quorum.retry.backoff.ms");
-    set(config.initial_registration_timeout_ms, "initial.broker.registration.timeout.ms");
     config.leader_rebalance_enabled = parse_boolean(text("auto.leader.rebalance.enable"));
     set(config.leader_imbalance_check_interval_s, "leader.imbalance.check.interval.seconds");
     set(config.replica_lag_time_max_ms, "replica.lag.time.max.ms");
@@ -196,8 +195,6 @@ TopicConfig ConfigView::topic(const ConfigMap& own) const {
     set(config.zstd_level, "compression.zstd.level");
     set(config.delete_retention_ms, "delete.retention.ms");
     set(config.file_delete_delay_ms, "file.delete.delay.ms");
-    set(config.flush_messages, "flush.messages");
-    set(config.flush_ms, "flush.ms");
     set(config.index_interval_bytes, "index.interval.bytes");
     set(config.max_compaction_lag_ms, "max.compaction.lag.ms");
     set(config.max_decompressed_message_bytes, "max.decompressed.message.bytes");
@@ -218,7 +215,6 @@ TopicConfig ConfigView::topic(const ConfigMap& own) const {
     set(config.segment_index_bytes, "segment.index.bytes");
     set(config.segment_jitter_ms, "segment.jitter.ms");
     set(config.segment_ms, "segment.ms");
-    config.unclean_leader_election = parse_boolean(text("unclean.leader.election.enable"));
     // What is not understood must not be the one that loses records.
     config.durability = text("moldau.durability") == "page-cache" ? Durability::page_cache : Durability::disk;
     config.leader_throttled_replicas = text("leader.replication.throttled.replicas");

@@ -260,7 +260,6 @@ TEST_F(Configs, SettingsOfAClusterAreReadFromTheirKeys) {
              {"controller.quorum.election.backoff.max.ms", "3"},
              {"controller.quorum.request.timeout.ms", "4"},
              {"controller.quorum.retry.backoff.ms", "5"},
-             {"initial.broker.registration.timeout.ms", "6"},
              {"auto.leader.rebalance.enable", "false"},
              {"leader.imbalance.check.interval.seconds", "7"},
              {"replica.fetch.max.bytes", "8"},
@@ -273,7 +272,6 @@ TEST_F(Configs, SettingsOfAClusterAreReadFromTheirKeys) {
     expected.quorum_election_backoff_max_ms = 3;
     expected.quorum_request_timeout_ms = 4;
     expected.quorum_retry_backoff_ms = 5;
-    expected.initial_registration_timeout_ms = 6;
     expected.leader_rebalance_enabled = false;
     expected.leader_imbalance_check_interval_s = 7;
     expected.replica_fetch_max_bytes = 8;
