@@ -236,6 +236,17 @@ TEST(ResumeElection, VoteFileReplacesQuorumState) {
     EXPECT_EQ(resume_election({.vote = *decoded, .log_end = Offset(9), .log_epoch = LeaderEpoch(4)}), vote);
 }
 
+TEST(ResumeElection, VoteFileOfRelease06OpensAndIsWrittenAlike) {
+    const std::string stored =
+        R"({"version":1,"epoch":1,"votedId":3,"votedDirectoryId":"tmbthGTERGKdYq-2saapwA","recovery":"none"})";
+    ElectionState vote = in_epoch(1);
+    vote.voted = ReplicaKey{NodeId(3), Uuid::parse("tmbthGTERGKdYq-2saapwA").value()};
+    const auto decoded = decode_vote(stored);
+    ASSERT_TRUE(decoded);
+    EXPECT_EQ(*decoded, vote);
+    EXPECT_EQ(encode_vote(vote, self), stored);
+}
+
 TEST(ResumeElection, LeaderHasVotedForItself) {
     const auto decoded = decode_vote(encode_vote({.epoch = LeaderEpoch(4), .leader_id = self.id, .voted = {}}, self));
     ASSERT_TRUE(decoded);
