@@ -88,10 +88,9 @@ Task<Result<>> Channel::connect(runtime::TimePoint deadline) {
     auto client = co_await Client::connect(transport_, shard_, endpoint(), options_, deadline);
     is_refused_ = !client && client.error().code == Errc::closed;
     if (!client) co_return std::unexpected(std::move(client).error());
-    auto handshake = co_await shake_hands(**client, node_, nodes_->cluster_id(), deadline);
-    if (!handshake) co_return std::unexpected(std::move(handshake).error());
-    served_ = std::move(handshake->served);
-    expires_at_ = handshake->is_verified ? runtime::never : shard_.now() + unverified_lifetime;
+    MOLDAU_CO_TRY(handshake, co_await shake_hands(**client, node_, nodes_->cluster_id(), deadline));
+    served_ = std::move(handshake.served);
+    expires_at_ = handshake.is_verified ? runtime::never : shard_.now() + unverified_lifetime;
     client_ = std::move(*client);
     backoff_.reset();
     nodes_->report_reachable(node_, shard_.now());

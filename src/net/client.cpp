@@ -175,9 +175,8 @@ void Client::State::add_call(Request request, TimePoint deadline, bool is_answer
 
 Task<Result<Answer>> Client::State::exchange_for_login(std::shared_ptr<State> self, std::int16_t api_key,
                                                        std::int16_t version, Bytes body, TimePoint deadline) {
-    Result<Buffer> frame = co_await transact(self, api_key, version, body, deadline, true);
-    if (!frame) co_return std::unexpected(std::move(frame).error());
-    co_return skip_response_header(std::move(*frame), api_key, version);
+    MOLDAU_CO_TRY(frame, co_await transact(self, api_key, version, body, deadline, true));
+    co_return skip_response_header(std::move(frame), api_key, version);
 }
 
 Task<Result<>> Client::State::log_in(std::shared_ptr<State> self, TimePoint deadline) {
@@ -185,11 +184,11 @@ Task<Result<>> Client::State::log_in(std::shared_ptr<State> self, TimePoint dead
     Exchange exchange = [self, deadline](std::int16_t api_key, std::int16_t version, Bytes body) {
         return exchange_for_login(self, api_key, version, std::move(body), deadline);
     };
-    const auto lifetime = co_await net::log_in(self->shard, std::move(exchange), self->options.credentials, self->host);
-    if (!lifetime) co_return std::unexpected(lifetime.error());
+    MOLDAU_CO_TRY(lifetime,
+                  co_await net::log_in(self->shard, std::move(exchange), self->options.credentials, self->host));
     // Requests that are sent just before the renewal may wait behind others, and must begin before the session ends.
     self->renew_at =
-        *lifetime > runtime::Duration::zero() ? runtime::after(self->shard.now(), *lifetime / 2) : runtime::never;
+        lifetime > runtime::Duration::zero() ? runtime::after(self->shard.now(), lifetime / 2) : runtime::never;
     self->is_logging_in = false;
     while (!self->held.empty()) self->outbox.push(self->held.pop());
     self->writer_wake.notify_all();
@@ -343,8 +342,7 @@ Task<Result<Answer>> Client::call(std::int16_t api_key, std::int16_t version, By
 }
 
 Task<Result<>> Client::send(std::int16_t api_key, std::int16_t version, ByteView body, TimePoint deadline) {
-    const Result<Buffer> sent = co_await State::transact(state_, api_key, version, body, deadline, false);
-    if (!sent) co_return std::unexpected(sent.error());
+    MOLDAU_CO_CHECK(co_await State::transact(state_, api_key, version, body, deadline, false));
     co_return Result<>();
 }
 

@@ -38,16 +38,15 @@ runtime::Task<Result<Answer>> Channel::send_in_envelope(std::int16_t api_key, st
     envelope.request_data = protocol::Blob::borrow(ByteView(frame).subspan(sizeof(std::int32_t)));
     envelope.request_principal = protocol::Blob(encode_principal(origin));
     envelope.client_host_address = protocol::Blob::borrow(address.bytes());
-    const auto reply = co_await call(envelope, deadline);
-    if (!reply) co_return std::unexpected(reply.error());
-    const ErrorCode error = reply->message.error_code;
+    MOLDAU_CO_TRY(reply, co_await call(envelope, deadline));
+    const ErrorCode error = reply.message.error_code;
     if (error == ErrorCode::not_controller) co_return fail(Errc::io, "it is not the active controller any more");
     if (error == ErrorCode::principal_deserialization_failure && !origin.groups.empty())
         co_return fail(Errc::denied, "the active controller runs Apache Kafka, and cannot check a user's groups");
-    if (error != ErrorCode::none || !reply->message.response_data)
+    if (error != ErrorCode::none || !reply.message.response_data)
         co_return fail(Errc::unsupported,
                        fmt::format("the controller rejects requests that this broker forwards: {}", error));
-    co_return skip_response_header(Buffer(reply->message.response_data->view()), api_key, version);
+    co_return skip_response_header(Buffer(reply.message.response_data->view()), api_key, version);
 }
 
 }  // namespace moldau::net

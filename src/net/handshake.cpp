@@ -46,10 +46,9 @@ struct IdentityCheck {
         protocol::ApiVersionsRequest request = api_versions_request();
         request.cluster_id = protocol::Text(cluster_id);
         request.node_id = expected.id;
-        const auto reply = co_await client.call(request, version_with_expected_node, deadline);
-        if (!reply) co_return std::unexpected(reply.error());
-        if (reply->message.error_code == ErrorCode::rebootstrap_required) co_return wrong_peer("another node");
-        co_return reply->message.error_code == ErrorCode::none;
+        MOLDAU_CO_TRY(reply, co_await client.call(request, version_with_expected_node, deadline));
+        if (reply.message.error_code == ErrorCode::rebootstrap_required) co_return wrong_peer("another node");
+        co_return reply.message.error_code == ErrorCode::none;
     }
 
     /// A node of any release rejects a request for the settings of another node.
@@ -60,10 +59,9 @@ struct IdentityCheck {
         resource.resource_type = broker_resource_type;
         resource.resource_name = protocol::Text(fmt::to_string(expected.id.value()));
         resource.configuration_keys.emplace().emplace_back("node.id");
-        const auto reply = co_await client.call(request, version_of_describe_configs, deadline);
-        if (!reply) co_return std::unexpected(reply.error());
-        if (reply->message.results.empty()) co_return false;
-        const ErrorCode error = reply->message.results.front().error_code;
+        MOLDAU_CO_TRY(reply, co_await client.call(request, version_of_describe_configs, deadline));
+        if (reply.message.results.empty()) co_return false;
+        const ErrorCode error = reply.message.results.front().error_code;
         if (error == ErrorCode::invalid_request) co_return wrong_peer("another node");
         co_return error == ErrorCode::none;
     }
@@ -72,10 +70,9 @@ struct IdentityCheck {
         if (!serves(protocol::DescribeClusterRequest::api_key, version_of_describe_cluster)) co_return false;
         protocol::DescribeClusterRequest request;
         if (expected.role == NodeRole::controller) request.endpoint_type = controller_endpoint_type;
-        const auto reply = co_await client.call(request, version_of_describe_cluster, deadline);
-        if (!reply) co_return std::unexpected(reply.error());
-        if (reply->message.error_code != ErrorCode::none) co_return false;
-        if (reply->message.cluster_id.view() != cluster_id) co_return wrong_peer("a node of another cluster");
+        MOLDAU_CO_TRY(reply, co_await client.call(request, version_of_describe_cluster, deadline));
+        if (reply.message.error_code != ErrorCode::none) co_return false;
+        if (reply.message.cluster_id.view() != cluster_id) co_return wrong_peer("a node of another cluster");
         co_return true;
     }
 
@@ -100,17 +97,15 @@ struct IdentityCheck {
 Task<Result<Handshake>> shake_hands(Client& client, const RemoteNode& expected, const std::string& cluster_id,
                                     runtime::TimePoint deadline) {
     const protocol::ApiVersionsRequest request = api_versions_request();
-    const auto reply = co_await client.call(request, version_of_api_versions, deadline);
-    if (!reply) co_return std::unexpected(reply.error());
-    if (reply->message.error_code != ErrorCode::none)
-        co_return fail(Errc::unsupported, fmt::format("{} rejects ApiVersions: {}", to_text(expected.endpoint),
-                                                      reply->message.error_code));
+    MOLDAU_CO_TRY(reply, co_await client.call(request, version_of_api_versions, deadline));
+    if (reply.message.error_code != ErrorCode::none)
+        co_return fail(Errc::unsupported,
+                       fmt::format("{} rejects ApiVersions: {}", to_text(expected.endpoint), reply.message.error_code));
     Handshake handshake;
-    for (const auto& api : reply->message.api_keys) handshake.served[api.api_key] = {api.min_version, api.max_version};
+    for (const auto& api : reply.message.api_keys) handshake.served[api.api_key] = {api.min_version, api.max_version};
     const IdentityCheck check{client, handshake.served, expected, cluster_id, deadline};
-    const Result<bool> verified = co_await check.run();
-    if (!verified) co_return std::unexpected(verified.error());
-    handshake.is_verified = *verified;
+    MOLDAU_CO_TRY(verified, co_await check.run());
+    handshake.is_verified = verified;
     co_return handshake;
 }
 

@@ -19,20 +19,18 @@ runtime::Task<Result<Reply<typename Request::Response>>> ask_for_login(const Exc
                                                                        const Request& request) {
     protocol::Writer writer;
     request.encode(writer, sasl_version);
-    Result<Answer> answer = co_await exchange(Request::api_key, sasl_version, writer.take());
-    if (!answer) co_return std::unexpected(std::move(answer).error());
-    co_return decode_reply<typename Request::Response>(std::move(*answer), sasl_version);
+    MOLDAU_CO_TRY(answer, co_await exchange(Request::api_key, sasl_version, writer.take()));
+    co_return decode_reply<typename Request::Response>(std::move(answer), sasl_version);
 }
 
 runtime::Task<Result<>> choose_mechanism(const Exchange& exchange, std::string_view name) {
     protocol::SaslHandshakeRequest request;
     request.mechanism = protocol::Text::borrow(name);
-    const auto reply = co_await ask_for_login(exchange, request);
-    if (!reply) co_return std::unexpected(reply.error());
-    if (reply->message.error_code == protocol::ErrorCode::none) co_return Result<>{};
-    if (reply->message.error_code == protocol::ErrorCode::illegal_sasl_state)
+    MOLDAU_CO_TRY(reply, co_await ask_for_login(exchange, request));
+    if (reply.message.error_code == protocol::ErrorCode::none) co_return Result<>{};
+    if (reply.message.error_code == protocol::ErrorCode::illegal_sasl_state)
         co_return fail(Errc::invalid, "the listener has no SASL; use security.protocol=SSL or PLAINTEXT");
-    std::vector<std::string_view> offered(reply->message.mechanisms.begin(), reply->message.mechanisms.end());
+    std::vector<std::string_view> offered(reply.message.mechanisms.begin(), reply.message.mechanisms.end());
     co_return fail(Errc::invalid, fmt::format("the listener does not offer {}; set sasl.mechanism to one of: {}", name,
                                               fmt::join(offered, ", ")));
 }
@@ -42,8 +40,7 @@ runtime::Task<Result<>> choose_mechanism(const Exchange& exchange, std::string_v
 runtime::Task<Result<runtime::Duration>> log_in(runtime::Shard& shard, Exchange exchange, Credentials credentials,
                                                 std::string host) {
     const std::shared_ptr<security::ClientMechanism> mechanism = credentials.login;
-    if (Result<> chosen = co_await choose_mechanism(exchange, mechanism->name()); !chosen)
-        co_return std::unexpected(std::move(chosen).error());
+    MOLDAU_CO_CHECK(co_await choose_mechanism(exchange, mechanism->name()));
     const std::shared_ptr<security::ClientExchange> login = mechanism->begin(host);
     std::string challenge;
     runtime::Duration lifetime{};
@@ -54,14 +51,13 @@ runtime::Task<Result<runtime::Duration>> log_in(runtime::Shard& shard, Exchange 
         if (!*message) co_return lifetime;
         protocol::SaslAuthenticateRequest request;
         request.auth_bytes = protocol::Blob::borrow(bytes_of(**message));
-        const auto reply = co_await ask_for_login(exchange, request);
-        if (!reply) co_return std::unexpected(reply.error());
-        if (reply->message.error_code != protocol::ErrorCode::none)
+        MOLDAU_CO_TRY(reply, co_await ask_for_login(exchange, request));
+        if (reply.message.error_code != protocol::ErrorCode::none)
             co_return fail(Errc::invalid, fmt::format("the login by {} is rejected; check the user and the password or "
                                                       "token. The server's log has the cause",
                                                       mechanism->name()));
-        challenge = text_of(reply->message.auth_bytes.view());
-        lifetime = runtime::duration_of_ms(std::max<std::int64_t>(reply->message.session_lifetime_ms, 0));
+        challenge = text_of(reply.message.auth_bytes.view());
+        lifetime = runtime::duration_of_ms(std::max<std::int64_t>(reply.message.session_lifetime_ms, 0));
     }
     co_return fail(Errc::invalid, "the login does not come to an end");
 }

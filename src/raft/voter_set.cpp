@@ -1,4 +1,5 @@
 #include <iterator>
+#include <ranges>
 #include <utility>
 
 #include <moldau/base/assert.h>
@@ -71,10 +72,7 @@ VoterSet VoterSet::without(NodeId id) const {
 }
 
 std::vector<NodeId> VoterSet::ids() const {
-    std::vector<NodeId> ids;
-    ids.reserve(voters_.size());
-    for (const auto& [id, voter] : voters_) ids.push_back(id);
-    return ids;
+    return voters_ | std::views::keys | std::ranges::to<std::vector>();
 }
 
 void ControlHistory::set_base(std::int16_t kraft_version, std::optional<VoterSet> voters) {

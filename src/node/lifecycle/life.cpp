@@ -46,8 +46,7 @@ Node::Life::~Life() = default;
 
 Task<Result<>> Node::Life::start() {
     if (auto opened = co_await volumes_.open(); !opened) co_return opened;
-    if (auto opened = co_await control_.open(*volumes_.metadata_directory(), volumes_.declarations()); !opened)
-        co_return opened;
+    MOLDAU_CO_CHECK(co_await control_.open(*volumes_.metadata_directory(), volumes_.declarations()));
     // Not before: a directory that was left cleanly and is damaged since is no crash at the next start either. The
     // partitions' logs, which are opened later, are held to their recovery points.
     if (auto begun = co_await volumes_.begin_writing(control_); !begun) co_return begun;

@@ -311,8 +311,7 @@ Task<Result<bool>> PartitionManager::make_room(const Wanted& wanted, const metad
         const bool was_deleted = deleted_at_start_.contains(**there);
         const storage::Departure aside = departure(
             name, was_deleted ? storage::PartitionDirectoryKind::removed : storage::PartitionDirectoryKind::stray);
-        const Result<> moved = co_await take_away({aside});
-        if (!moved) co_return std::unexpected(moved.error());
+        MOLDAU_CO_CHECK(co_await take_away({aside}));
         if (was_deleted) {
             runtime::spawn(shard_, remove_directories({aside.to}, {}, tasks_.enter()));
         } else {

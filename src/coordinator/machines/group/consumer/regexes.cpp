@@ -10,8 +10,7 @@ namespace moldau::coordinator::consumer {
 const ResolvedRegex* Regexes::find(std::string_view regex) const {
     if (regex.empty()) return nullptr;
     if (const auto found = resolved_.find(regex); found != resolved_.end()) return &found->second;
-    const auto found = group_.regexes().find(regex);
-    return found == group_.regexes().end() ? nullptr : &found->second;
+    return find_value(group_.regexes(), regex);
 }
 
 bool Regexes::resolve(Turn& turn, std::string_view group_id, std::string_view regex) {
