@@ -1,6 +1,7 @@
 #include <fmt/format.h>
 
 #include <moldau/base/number.h>
+#include <moldau/base/text.h>
 #include <moldau/storage/checkpoint_file.h>
 
 namespace moldau::storage {
@@ -16,15 +17,11 @@ std::string_view take_line(std::string_view& text) {
 
 std::vector<std::string_view> words_of(std::string_view line) {
     std::vector<std::string_view> words;
-    for (;;) {
-        const std::size_t begin = line.find_first_not_of(" \t");
-        if (begin == std::string_view::npos) return words;
-        line.remove_prefix(begin);
-        const std::size_t end = line.find_first_of(" \t");
-        words.push_back(line.substr(0, end));
-        if (end == std::string_view::npos) return words;
-        line.remove_prefix(end);
+    while (!(line = trimmed(line, " \t")).empty()) {
+        words.push_back(line.substr(0, line.find_first_of(" \t")));
+        line.remove_prefix(words.back().size());
     }
+    return words;
 }
 
 }  // namespace
