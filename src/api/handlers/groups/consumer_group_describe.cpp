@@ -32,10 +32,7 @@ std::size_t size_of(const DescribedConsumerGroup& group) {
 }
 
 DescribedConsumerGroup refused(std::string_view id, ErrorCode error) {
-    DescribedConsumerGroup group;
-    group.group_id = protocol::Text(std::string(id));
-    group.error_code = error;
-    return group;
+    return {.error_code = error, .group_id = protocol::Text(std::string(id))};
 }
 
 bool may_see_topics(const Call& call, const DescribedConsumerGroup& group) {
@@ -74,9 +71,8 @@ Answer<protocol::ConsumerGroupDescribeResponse> consumer_group_describe(
         if (++asked_count % groups_a_turn == 0) co_await runtime::yield(call.shard());
         DescribedConsumerGroup group = co_await describe(call, id, room.left_bytes());
         room.take(size_of(group));
-        const bool tells_operations = request.include_authorized_operations && group.error_code == ErrorCode::none;
-        group.authorized_operations =
-            tells_operations ? authorized_operations(call, ResourceType::group, id) : operations_not_asked;
+        if (request.include_authorized_operations && group.error_code == ErrorCode::none)
+            group.authorized_operations = authorized_operations(call, ResourceType::group, id);
         response.groups.push_back(std::move(group));
     }
     co_return response;

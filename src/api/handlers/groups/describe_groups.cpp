@@ -33,10 +33,7 @@ Answer<protocol::DescribeGroupsResponse> describe_groups(Call& call, protocol::D
     using protocol::ErrorCode;
     protocol::DescribeGroupsResponse response;
     const auto refuse = [&](std::string_view id, ErrorCode error) {
-        auto& refused = response.groups.emplace_back();
-        refused.group_id = protocol::Text(std::string(id));
-        refused.error_code = error;
-        refused.authorized_operations = operations_not_asked;
+        response.groups.push_back({.error_code = error, .group_id = protocol::Text(std::string(id))});
     };
     RepeatedNames names;
     std::vector<std::string_view> allowed;
@@ -62,9 +59,8 @@ Answer<protocol::DescribeGroupsResponse> describe_groups(Call& call, protocol::D
         if (described->error_code == ErrorCode::invalid_request && call.version() >= first_version_with_messages)
             described->error_message = "there is no room for it in the response: ask for fewer groups at a time";
         room.take(size_of(*described));
-        const bool tells_operations = request.include_authorized_operations && described->error_code == ErrorCode::none;
-        described->authorized_operations =
-            tells_operations ? authorized_operations(call, ResourceType::group, id) : operations_not_asked;
+        if (request.include_authorized_operations && described->error_code == ErrorCode::none)
+            described->authorized_operations = authorized_operations(call, ResourceType::group, id);
         response.groups.push_back(std::move(*described));
     }
     co_return response;

@@ -18,10 +18,7 @@ using protocol::ErrorCode;
 constexpr std::int8_t topology_description_not_stored = 1;
 
 DescribedStreamsGroup undescribed(std::string_view id, ErrorCode error) {
-    DescribedStreamsGroup group;
-    group.group_id = protocol::Text(std::string(id));
-    group.error_code = error;
-    return group;
+    return {.error_code = error, .group_id = protocol::Text(std::string(id))};
 }
 
 bool may_see_topology(const Call& call, const DescribedStreamsGroup& group) {
