@@ -15,7 +15,7 @@ import containers
 import processes
 import s3_servers
 from mirrors import Site
-from object_stores import BUCKET, KEY_ID, SECRET, StrictS3, directory_settings, remote, s3_settings
+from object_stores import BUCKET, KEY_ID, SECRET, StrictS3, directory_settings, find_orphans, remote, s3_settings
 from tiered_kafka import TieredKafka
 
 PREFIX = {"rsm.config.key.prefix": "one/"}
@@ -54,10 +54,7 @@ class RemoteTest(unittest.TestCase):
         return [[(each["start"], each["end"]) for each in row["offsets"]] for row in json.loads(done.stdout)]
 
     def problems(self, settings):
-        done = remote(self.directory, settings, "orphans", "-b", self.kafka.address, "-o", "json")
-        found = {each["key"]: each["problem"] for each in json.loads(done.stdout or self.fail(done.stderr))}
-        self.assertEqual(done.returncode, 1 if found else 0)
-        return found
+        return find_orphans(self.directory, settings, self.kafka.address)
 
     def test_orphans_and_missing_objects_are_found(self):
         self.assertEqual(self.problems(self.settings), {})

@@ -10,6 +10,11 @@ RECORDS_KEY = "moldau.remote.backup.records"
 DELAY_KEY = "moldau.remote.delete.delay.ms"
 
 
+def objects(root, pattern):
+    """Omits the temporary file that a node leaves if it is killed while it writes."""
+    return [path for path in root.glob(pattern) if path.suffix != ".moldau-tmp"]
+
+
 def newest(root, owner="*"):
     """Returns the newest backup, by default of any cluster, with its `name`; None if there is none."""
     path = max(root.glob(f"moldau/{owner}/backups/*.json"), key=lambda each: each.name, default=None)

@@ -53,6 +53,20 @@ def remote(directory, settings, *words, variables=None):
     return subprocess.run(command, env=environment, capture_output=True, text=True, timeout=processes.DEADLINE_S)
 
 
+def find_orphans(directory, settings, address):
+    """Returns the problems that `moldau remote orphans` reports, by key."""
+    done = remote(directory, settings, "orphans", "-b", address, "-o", "json")
+    assert done.stdout, done.stderr
+    found = {each["key"]: each["problem"] for each in json.loads(done.stdout)}
+    assert done.returncode == (1 if found else 0), done.stderr
+    return found
+
+
+def without_temporary_files(problems):
+    """A node that is killed while it writes a backup leaves such a file, and removes it a day later."""
+    return {key: problem for key, problem in problems.items() if problem != "temporary"}
+
+
 class StrictS3(http.server.ThreadingHTTPServer):
     """Checks signatures and digests, and also gives temporary credentials as STS, a pod's agent and an instance do.
 

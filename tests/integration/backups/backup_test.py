@@ -97,7 +97,7 @@ class BackupTest(RestoringTest):
         self.old.run("topic", "create", "t")
         self.old.write("t", RECORDS)
         lost = backups.wait_for_end(self.root, "t", len(RECORDS))["packs"]
-        for path in self.root.glob("moldau/*/packs/*"):
+        for path in self.root.glob("moldau/*/packs/*.pack"):
             path.unlink()
         backups.wait_for(self.root, lambda each: each["packs"] and each["packs"][0] not in lost)
         backups.wait_for_end(self.root, "t", len(RECORDS))
@@ -108,7 +108,7 @@ class BackupTest(RestoringTest):
         self.old.write("t", RECORDS)
         backups.wait_for_end(self.root, "t", len(RECORDS))
         self.old_node.kill()
-        path = max(self.root.glob("moldau/*/packs/*"))
+        path = max(self.root.glob("moldau/*/packs/*.pack"))
         whole = path.read_bytes()
         path.write_bytes(b"\1" + whole[1:])  # Only the extent's checksum covers the base offset.
         _, site, _ = self.start()

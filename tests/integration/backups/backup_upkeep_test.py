@@ -41,7 +41,7 @@ class VerifyTest(WholeBackups):
         time_ms = max(self.back_up("plain")["packs"], key=lambda row: row[2])[0]
         self.old_node.kill()
         self.assertEqual(self.verify().returncode, 0)
-        objects = (f"moldau/*/packs/{time_ms:020}-*", "tiered-*/0/*.log", "tiered-*/0/*.indexes")
+        objects = (f"moldau/*/packs/{time_ms:020}-*.pack", "tiered-*/0/*.log", "tiered-*/0/*.indexes")
         for path in (min(self.root.glob(pattern)) for pattern in objects):
             whole = path.read_bytes()
             path.write_bytes(whole[:-1]) if path.suffix == ".indexes" else self.damage(path)
@@ -52,7 +52,7 @@ class VerifyTest(WholeBackups):
         newest = self.back_up("t")
         self.old_node.kill()
         value = RECORDS[500].encode()
-        for path in self.root.glob("moldau/*/packs/*"):
+        for path in self.root.glob("moldau/*/packs/*.pack"):
             path.write_bytes(path.read_bytes().replace(value, b"x" * len(value)))
         _, site, _ = self.start()
         chosen = (*self.restore, f"--backup={newest['name']}", "--execute")
@@ -73,7 +73,7 @@ class ExpiryTest(RestoringTest):
         owner, time_ms = backup.pop("name").split("/")
         # Thinning may have removed it.
         (self.root / f"moldau/{owner}/backups/{int(time_ms):020}.json").write_text(json.dumps(backup))
-        paths = sorted(self.root.glob("moldau/*/backups/*"))
+        paths = sorted(self.root.glob("moldau/*/backups/*.json"))
         promising = [backups.end(json.loads(path.read_text()), "t") > 0 for path in paths]
         self.assertIn(True, promising)
         self.assertEqual([not each["complete"] for each in self.listed("--backups")], promising)
@@ -100,7 +100,7 @@ class ForgetTest(WholeBackups):
         # Only the age of its last backup is left to accept.
         done = attempt("--accept-loss", "--", owner)
         self.assertEqual((done.returncode, "no other cluster's" in done.stderr), (0, False), done.stderr)
-        self.assertEqual({path.parts[-3] for path in self.root.glob("moldau/*/*/*")}, {own})
+        self.assertEqual({path.parts[-3] for path in backups.objects(self.root, "moldau/*/*/*")}, {own})
         self.assertEqual(len({path.parent for path in self.root.glob("t-*/0/*")}), 1)
         self.assertEqual(site.read("t"), RECORDS + MORE)
         self.assertEqual(remote(self.directory, self.store, "verify").returncode, 0)

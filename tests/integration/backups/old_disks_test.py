@@ -15,7 +15,7 @@ from restoring import RECORDS
 import backups
 import tiers
 from mirrors import Site
-from object_stores import remote
+from object_stores import find_orphans, remote, without_temporary_files
 from schema_registry import avro_record
 
 CATALOGUE = ("config", "alter", "--topic", "__remote_log_metadata")
@@ -97,9 +97,9 @@ class OldDisksTest(CopiedDisks):
         self.assertNotIn("no other cluster's", self.objections_to_forgetting(self.old, former))
         self.assertEqual(self.forget(self.old, owner, "--accept-loss").returncode, 2)
         self.assertEqual(self.forget(self.old, former, "--accept-loss").returncode, 0)
-        self.assertEqual(list(self.root.glob(f"moldau/{former}/*/*")), [])
+        self.assertEqual(backups.objects(self.root, f"moldau/{former}/*/*"), [])
         self.assertTrue(self.old.read("t") == RECORDS + OTHER)
-        self.assertEqual(remote(self.directory, self.store, "orphans", "-b", self.old.bootstrap).returncode, 0)
+        self.assertEqual(without_temporary_files(find_orphans(self.directory, self.store, self.old.bootstrap)), {})
         self.assertEqual(remote(self.directory, self.store, "verify").returncode, 0)
 
     def test_records_that_a_log_has_lost_are_guarded_while_no_restored_topic_has_them(self):

@@ -78,7 +78,7 @@ class OriginTest(WholeBackups):
 class PlanTest(WholeBackups):
     def begin_restore(self, site):
         """Lets it fail after it has created the topics."""
-        packs = {path: path.read_bytes() for path in self.root.glob("moldau/*/packs/*")}
+        packs = {path: path.read_bytes() for path in self.root.glob("moldau/*/packs/*.pack")}
         for path, content in packs.items():
             path.write_bytes(bytes(len(content)))
         site.rejects(*self.restore, "--execute")
@@ -112,7 +112,7 @@ class PlanTest(WholeBackups):
         self.old.run("topic", "create", "newer")
         self.await_backup('"newer"')
         self.old_node.kill()
-        for path in self.root.glob("moldau/*/backups/*"):
+        for path in self.root.glob("moldau/*/backups/*.json"):
             if '"newer"' in path.read_text():
                 path.write_text(json.dumps(json.loads(path.read_text()) | {"defects": [{"text": "it lacks offsets"}]}))
         _, site, _ = self.start()

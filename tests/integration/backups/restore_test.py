@@ -16,7 +16,7 @@ import backups
 import tiers
 from cutting_proxy import CuttingProxy
 from mirrors import Site
-from object_stores import remote
+from object_stores import find_orphans, remote, without_temporary_files
 from schema_registry import avro_record
 
 OFFSET_COMMIT = 8
@@ -49,7 +49,7 @@ class RestoreTest(RestoringTest):
         node.kill()
         node.start()
         self.assertEqual(site.read("t"), [*RECORDS[100:], "new"])
-        self.assertEqual(remote(self.directory, self.store, "orphans", "-b", node.address).returncode, 0)
+        self.assertEqual(without_temporary_files(find_orphans(self.directory, self.store, node.address)), {})
 
     def test_group_is_restored_although_its_coordinator_learns_of_the_topic_late(self):
         self.fill("orders")
@@ -143,7 +143,7 @@ class RestoreTest(RestoringTest):
         first = self.await_backup('"plain"')
         self.fill("late")
         self.old_node.kill()
-        for path in self.root.glob("moldau/*/backups/*"):
+        for path in self.root.glob("moldau/*/backups/*.json"):
             if '"late"' in path.read_text():
                 path.unlink()
         _, site, _ = self.start()
@@ -160,7 +160,7 @@ class RestoreTest(RestoringTest):
         self.fill("t")
         backups.wait_for_end(self.root, "t", len(RECORDS))
         self.old_node.kill()
-        path = max(self.root.glob("moldau/*/backups/*"))
+        path = max(self.root.glob("moldau/*/backups/*.json"))
         backup = json.loads(path.read_text())
         backup["declaration"], count = re.subn(
             r"( +)remote\.storage\.enable: .*", r"\1cleanup.policy: compact", backup["declaration"]
@@ -187,7 +187,7 @@ class RestoreTest(RestoringTest):
     def test_earlier_backup_names_its_segments_after_its_packs_are_gone(self):
         self.fill("t")
         earlier = backups.wait_for_end(self.root, "t", len(RECORDS))
-        for path in self.root.glob("moldau/*/packs/*"):
+        for path in self.root.glob("moldau/*/packs/*.pack"):
             path.unlink(missing_ok=True)
         self.old.write("t", RECORDS, *tiers.SMALL_BATCHES)
         backups.wait_for_end(self.root, "t", 2 * len(RECORDS))
@@ -202,7 +202,7 @@ class RestoreTest(RestoringTest):
         self.fill("t")
         backups.wait_for_end(self.root, "t", len(RECORDS))
         self.old_node.kill()
-        for path in self.root.glob("moldau/*/packs/*"):
+        for path in self.root.glob("moldau/*/packs/*.pack"):
             path.unlink()
         self.assertEqual(remote(self.directory, self.store, "verify").returncode, 1)
         _, site, _ = self.start()

@@ -2,7 +2,6 @@
 """Tiered topics of one node: reading both tiers, deleting copies, and a store that fails."""
 
 import glob
-import json
 import pathlib
 import subprocess
 import tempfile
@@ -19,7 +18,14 @@ import secured
 import tiers
 import wire
 from mirrors import ANY_LOOPBACK_PORT, Site
-from object_stores import SECRET, StrictS3, directory_settings, remote, s3_settings
+from object_stores import (
+    SECRET,
+    StrictS3,
+    directory_settings,
+    find_orphans,
+    s3_settings,
+    without_temporary_files,
+)
 
 SMALL = {
     "offsets.topic.num.partitions": 1,
@@ -58,10 +64,8 @@ class OneNode(unittest.TestCase):
         return integration.metric(self.metrics_port, name)
 
     def findings(self):
-        done = remote(self.directory, directory_settings(self.root), "orphans", "-b", self.node.address, "-o", "json")
-        found = {self.root / each["key"]: each["problem"] for each in json.loads(done.stdout or self.fail(done.stderr))}
-        self.assertEqual(done.returncode, 1 if found else 0)
-        return found
+        found = find_orphans(self.directory, directory_settings(self.root), self.node.address)
+        return {self.root / key: problem for key, problem in found.items()}
 
     def start_reader(self):
         command = ["kcat", "-b", self.node.address, "-C", "-t", "t", "-e", "-q", *NO_RESET]
@@ -443,7 +447,7 @@ class FailureTest(OneNode):
         self.node.kill()
         self.node.start()
         self.assertEqual(self.site.read("t", *NO_RESET), RECORDS)
-        self.assertEqual(self.findings(), {})
+        self.assertEqual(without_temporary_files(self.findings()), {})
 
     def test_only_copy_is_copied_again_but_not_into_an_empty_mount_point(self):
         self.start(**{"moldau.remote.backup.interval.ms": 0})
