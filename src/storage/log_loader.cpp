@@ -312,6 +312,14 @@ Result<> LogLoader::check_log_start() {
     // A follower whose leader had deleted all that it had began anew here, and ended before the next checkpoint.
     const auto earliest = log_.epochs_.earliest();
     if (has_epochs_ && (!earliest || earliest->start_offset >= first)) return {};
+    // As the log's start, `first` would make the other replicas delete their records too. An empty segment in the place
+    // of the lost one lets recovery treat the loss as any other gap. Raft compares its log with its snapshots itself.
+    const bool is_unchecked = !options_.clean_shutdown && required_end() <= options_.log_start;
+    if (earliest && is_unchecked && !may_have_gaps() && options_.name.topic != "__cluster_metadata") {
+        const Offset base = std::max(options_.log_start, earliest->start_offset);
+        files_[base].has_log = true;
+        return Segment(stored_.disk, stored_.directory, base, options_.now).create();
+    }
     if (options_.log_start_is_exact && required_end() > options_.log_start)
         return refuse(
             {Errc::corrupt,

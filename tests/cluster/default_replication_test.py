@@ -9,6 +9,7 @@ import rig
 # isort: split
 import console_api
 import processes
+import repairs
 from cluster import BareCluster
 from mirrors import Site
 
@@ -51,6 +52,24 @@ class DefaultReplicationTest(unittest.TestCase):
         leader.start()
         self.wait_for_health()
         self.assertEqual(self.site.read("t"), RECORDS)
+
+    def test_segment_that_vanishes_before_a_checkpoint_costs_no_record(self):
+        self.start(overrides={"replica.high.watermark.checkpoint.interval.ms": 3_600_000})
+        for topic, choose in (("first", min), ("last", max)):
+            with self.subTest(topic):
+                self.site.run("topic", "create", topic, "--config", repairs.SMALL_SEGMENTS)
+                self.cluster.wait_until_in_sync(topic)
+                self.site.write(topic, repairs.VALUES, "--batch-size", 500)
+                leader = self.cluster.wait_for_leader(topic)
+                leader.kill()
+                lost = choose(repairs.segments(leader.data / f"{topic}-0"))
+                for path in lost.parent.glob(f"{lost.stem}.*"):
+                    path.unlink()
+                leader.start()
+                self.cluster.wait_until_in_sync(topic)
+                self.site.run("partition", "elect", topic)
+                processes.wait_until(lambda t=topic, node=leader: self.cluster.wait_for_leader(t) is node, "its return")
+                self.assertEqual(self.site.read(topic), repairs.VALUES)
 
     def test_node_that_has_never_started_gets_its_replicas(self):
         self.start(idle=[3], has_initial_controllers=True)

@@ -55,6 +55,16 @@ class VanishedSegmentTest(unittest.TestCase):
         self.assertEqual(self.site.read("t"), repairs.VALUES[:lost] + repairs.VALUES[later:])
         self.assertEqual(self.problems(), [])
 
+    def test_log_without_its_first_segment_does_not_begin_later(self):
+        for path in self.segments[0].parent.glob(f"{self.segments[0].stem}.*"):
+            path.unlink()
+        self.assertIn("t-0 would lose the offsets 0 to 199", self.check().stdout)
+        self.node.start()
+        processes.wait_until(lambda: self.problems() == ["saved-tails"], "the report")
+        self.site.run("topic", "alter", "t", "--add", "internal.segment.bytes=1048576")
+        self.site.run("cluster", "tails", "--topics", "t", "--to", "t", "--discard", "--execute")
+        self.assertEqual(self.site.read("t"), repairs.VALUES[int(self.segments[1].stem) :])
+
     def test_hole_of_a_power_cut_is_no_problem_but_the_later_batches_stay(self):
         for path in self.node.data.glob(".moldau-journal-*"):
             path.unlink()

@@ -190,13 +190,12 @@ TEST_F(LogDamageTest, AFollowerThatBeganAnewBeforeItWasKilledMissesNothing) {
     EXPECT_EQ(log->log_end(), Offset(6001));
 }
 
-TEST_F(LogDamageTest, FirstSegmentsThatNeverWereDurableMayBeMissing) {
+TEST_F(LogDamageTest, LogEndsAtMissingFirstSegmentThatNoCheckpointCovers) {
     make_segments();
     remove_segment(bases[0]);
-    LogOptions with = options();
-    with.log_start_is_exact = true;
-    open(with);
-    EXPECT_EQ(log->log_start(), Offset(bases[1]));
+    open(options());
+    EXPECT_EQ(log->log_start(), Offset(0));
+    EXPECT_EQ(log->log_end(), Offset(0));
 }
 
 TEST_F(LogDamageTest, OfWhatRetentionTookSomeMayBeThereAgain) {
