@@ -35,6 +35,7 @@ struct AccumulatorOptions {
     runtime::Duration linger{0};
     runtime::Duration delivery_timeout = std::chrono::seconds(120);
     ProducerIdentity producer = {};
+    std::int32_t first_sequence = 0;  ///< in each partition
     bool transactional = false;
 };
 

@@ -5,7 +5,7 @@
 //
 // outside → join() → member → (heartbeat: rebalance, or another generation) → must_rejoin → join() … → leave()
 //
-// Owned by the consume command; on its shard.
+// Owned by one command; on its shard.
 
 #include <functional>
 #include <memory>
@@ -47,7 +47,7 @@ class Membership {
 
     /// As a member of this generation. Where the group has gone on without it, the partitions' next readers begin where
     /// they were committed before.
-    runtime::Task<Outcome<>> commit(PartitionOffsets offsets);
+    runtime::Task<Outcome<>> commit(PartitionOffsets offsets, OffsetMetadata metadata = {});
 
     /// Lets join() end. From a signal's callback.
     void stop();

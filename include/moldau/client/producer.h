@@ -37,6 +37,9 @@ struct ProducerOptions {
     runtime::Duration topic_patience = std::chrono::seconds(3);
 };
 
+/// Returns a new identity for an idempotent producer. Waits for a cluster that is not ready. `subject` is for messages.
+runtime::Task<Outcome<ProducerIdentity>> take_producer_id(Session& session, const char* subject);
+
 class Producer {
  public:
     /// Called for each batch that is delivered.

@@ -1,14 +1,17 @@
-// Sends the dead letters of a share group back to their partitions. Its progress is stored as the offsets of a consumer
-// group, so that the next run begins with the new letters.
+// Sends the dead letters of a share group back to their partitions, each once. Its progress is stored as the offsets of
+// a consumer group, so that the next run begins with the new letters. A run is a member of that group, so that no two
+// work on one partition of letters. A transaction would not do, because most consumers read aborted records too.
 
-#include <memory>
+#include <sstream>
 
 #include <moldau/base/json.h>
 #include <moldau/client/admin/configs.h>
 #include <moldau/client/group_client.h>
+#include <moldau/client/membership.h>
 #include <moldau/client/offsets.h>
 #include <moldau/client/producer.h>
 #include <moldau/client/schemas_topic.h>
+#include <moldau/client/single_partition.h>
 #include <moldau/protocol/redrive_group.h>
 
 #include "../commands.h"
@@ -26,6 +29,33 @@ struct RedriveCount {
     std::int64_t gone = 0;  ///< letters without a copy whose records are deleted
 };
 
+/// A run after a killed one waits for so long.
+constexpr std::int32_t session_timeout_ms = 10'000;
+
+/// Committed as the metadata of an offset before records are sent, so that the run after an interruption finds them.
+/// It covers the letters from that offset on. Those of partitions that sort before `source` have all been sent.
+struct Sending {
+    Offset letters_end{};
+    TopicPartition source{};
+    Offset source_end{};  ///< before the first record was sent
+    ProducerId producer{};
+};
+
+std::string text_of_sending(const Sending& sending) {
+    return fmt::format("{} {} {} {} {}", sending.letters_end, sending.source.topic, sending.source.partition,
+                       sending.source_end, sending.producer);
+}
+
+std::optional<Sending> parse_sending(const std::string& text) {
+    std::int64_t letters_end = 0;
+    std::int64_t source_end = 0;
+    std::int64_t producer = 0;
+    TopicPartition source;
+    if (!(std::istringstream(text) >> letters_end >> source.topic >> source.partition >> source_end >> producer))
+        return std::nullopt;
+    return Sending{Offset(letters_end), source, Offset(source_end), ProducerId(producer)};
+}
+
 class Redrive {
  public:
     Redrive(const Context& context, const GroupRedrive& asked)
@@ -37,32 +67,29 @@ class Redrive {
     Task<Outcome<>> run() {
         // A deleted group may have left letters, so only a missing group without any is an error.
         const auto described = co_await groups_.describe_share_group(asked_.group);
-        const bool is_missing = described && !*described;
+        is_unknown_ = described && !*described;
         CLI_CO_TRY(topic, co_await find_letter_topic());
-        CLI_CO_TRY(count, co_await count_partitions(topic));
+        CLI_CO_TRY(indexes, co_await find_partition_indexes(session_, topic, std::nullopt));
         TopicPartitionSet partitions;
-        for (std::int32_t index = 0; index < count; ++index) partitions.insert({topic, index});
-        CLI_CO_TRY(starts, co_await list_offsets(session_, partitions, earliest_offset, false, groups_.outage()));
+        for (const std::int32_t index : indexes) partitions.insert({topic, index});
         CLI_CO_TRY(ends, co_await list_offsets(session_, partitions, latest_offset, false, groups_.outage()));
-        CLI_CO_TRY(done, co_await groups_.committed(progress_group_));
-        for (const TopicPartition& partition : partitions) {
-            Offset next = starts.at(partition);
-            if (const auto found = done.find(partition); found != done.end()) next = std::max(next, found->second);
-            while (next < ends.at(partition)) {
-                CLI_CO_TRY(letters, co_await read_letters(session_, partition, next, ends.at(partition), asked_.group));
-                // These letters share one commit, so a failure after some were sent would repeat them in each run.
-                for (const auto& [source, of_source] : letters.by_source) {
-                    CLI_CO_CHECK(co_await check_target(source));
-                }
-                for (auto& [source, of_source] : letters.by_source) {
-                    CLI_CO_CHECK(co_await send_back(source, of_source));
-                }
-                next = letters.next;
-                if (!asked_.execute || (is_missing && counts_.empty())) continue;
-                CLI_CO_CHECK(co_await commit(partition, next));
+        if (asked_.execute)
+            member_.emplace(
+                session_, groups_,
+                MembershipOptions{.group = progress_group_, .topic = topic, .session_timeout_ms = session_timeout_ms});
+        while (true) {
+            if (member_) {
+                CLI_CO_TRY(assigned, co_await member_->join());
+                partitions = assigned.value_or(TopicPartitionSet());
+                std::erase_if(partitions, [&ends](const TopicPartition& each) { return !ends.contains(each); });
             }
+            CLI_CO_CHECK(co_await redrive(partitions, ends));
+            if (!must_rejoin()) break;
         }
-        if (is_missing && counts_.empty() && done.empty())
+        if (partitions.size() < ends.size())
+            co_return failed(FailureKind::other,
+                             "another run is sending letters of this group; repeat the command after it");
+        if (is_unknown_)
             co_return failed(FailureKind::not_found,
                              fmt::format("there is no share group '{}', and topic '{}' has no dead letters from it",
                                          asked_.group, topic));
@@ -70,7 +97,7 @@ class Redrive {
     }
 
     Task<void> finish() {
-        for (auto& [topic, producer] : producers_) co_await producer->finish();
+        if (member_) co_await member_->leave();
     }
 
     const std::map<TopicPartition, RedriveCount>& counts() const { return counts_; }
@@ -87,13 +114,59 @@ class Redrive {
                          fmt::format("group '{}' has no {}; name the topic with --from", asked_.group, keys.front()));
     }
 
-    Task<Outcome<std::int32_t>> count_partitions(std::string name) {
-        std::vector<std::string> topics{name};
-        CLI_CO_CHECK(co_await session_.refresh(std::move(topics)));
-        const TopicInfo* topic = session_.topic(name);
-        const ErrorCode error = topic == nullptr ? ErrorCode::unknown_topic_or_partition : topic->error;
-        if (error != ErrorCode::none) co_return std::unexpected(failure_of(error, fmt::format("topic '{}'", name)));
-        co_return static_cast<std::int32_t>(topic->partitions.size());
+    bool must_rejoin() const { return member_ && member_->must_rejoin(); }
+
+    Task<Outcome<>> redrive(const TopicPartitionSet& partitions, const PartitionOffsets& ends) {
+        CLI_CO_TRY(starts, co_await list_offsets(session_, partitions, earliest_offset, false, groups_.outage()));
+        OffsetMetadata metadata;
+        CLI_CO_TRY(done, co_await groups_.committed(progress_group_, &metadata));
+        if (!done.empty()) is_unknown_ = false;
+        for (const TopicPartition& partition : partitions) {
+            Offset next = std::max(starts.at(partition), done[partition]);
+            std::optional<Sending> interrupted = parse_sending(metadata[partition]);
+            while (next < ends.at(partition) && !must_rejoin()) {
+                CLI_CO_TRY(after, co_await redrive_next(partition, next, ends.at(partition), interrupted));
+                next = after;
+                interrupted.reset();
+            }
+        }
+        co_return Outcome<>();
+    }
+
+    /// Sends the letters of one fetch, or else the rest of the interrupted ones. Returns the offset after them.
+    Task<Outcome<Offset>> redrive_next(const TopicPartition& partition, Offset from, Offset end,
+                                       const std::optional<Sending>& interrupted) {
+        Letters letters{.next = from};
+        if (!interrupted) CLI_CO_CHECK(co_await read_letters(session_, partition, end, asked_.group, letters));
+        while (interrupted && letters.next < interrupted->letters_end)
+            CLI_CO_CHECK(co_await read_letters(session_, partition, interrupted->letters_end, asked_.group, letters));
+        if (interrupted)
+            letters.by_source.erase(letters.by_source.begin(), letters.by_source.lower_bound(interrupted->source));
+        if (!letters.by_source.empty()) is_unknown_ = false;
+        // The advice is to reset the offset, which would forget that some of these letters were sent.
+        for (const auto& [source, of_source] : letters.by_source) CLI_CO_CHECK(co_await check_target(source));
+        for (auto& [source, of_source] : letters.by_source) {
+            Sending sending{letters.next, source, no_offset, no_producer_id};
+            SentRecords sent;
+            if (interrupted && interrupted->source == source) {
+                sending = *interrupted;
+                CLI_CO_TRY(found, co_await find_sent(session_, source, sending.source_end, sending.producer,
+                                                     groups_.outage()));
+                sent = std::move(found);
+            } else if (member_) {
+                const TopicPartitionSet only{source};
+                CLI_CO_TRY(ends, co_await list_offsets(session_, only, latest_offset, false, groups_.outage()));
+                CLI_CO_TRY(identity, co_await take_producer_id(session_, "a producer id"));
+                sending.source_end = ends.at(source);
+                sending.producer = identity.id;
+                const std::string text = text_of_sending(sending);
+                CLI_CO_CHECK(co_await commit(partition, from, text));
+            }
+            CLI_CO_CHECK(co_await send_back(sending, of_source, sent));
+        }
+        const std::string nothing;
+        if (!is_unknown_) CLI_CO_CHECK(co_await commit(partition, letters.next, nothing));
+        co_return letters.next;
     }
 
     Task<Outcome<>> check_target(const TopicPartition& source) {
@@ -101,10 +174,9 @@ class Redrive {
             co_return failed(FailureKind::other, fmt::format("dead letters of the internal topic '{}' are not sent "
                                                              "back; skip them with 'moldau group reset-offsets {}'",
                                                              source.topic, progress_group_));
-        const Outcome<std::int32_t> partitions = co_await count_partitions(source.topic);
-        if (!partitions && partitions.error().code != FailureKind::not_found)
-            co_return std::unexpected(partitions.error());
-        if (source.partition < 0 || source.partition >= partitions.value_or(0))
+        const auto found = co_await find_partition_indexes(session_, source.topic, source.partition);
+        if (!found && found.error().code != FailureKind::not_found) co_return std::unexpected(found.error());
+        if (!found)
             co_return failed(
                 FailureKind::not_found,
                 fmt::format(
@@ -113,32 +185,35 @@ class Redrive {
         co_return Outcome<>();
     }
 
-    Task<Outcome<>> send_back(const TopicPartition& source, PartitionLetters& letters) {
-        RedriveCount& count = counts_[source];
-        Producer& producer = producer_of(source.topic);
-        std::int64_t added = 0;
+    Task<Outcome<>> send_back(const Sending& sending, PartitionLetters& letters, SentRecords& sent) {
+        // The sequences go on, so the broker rejects the records if `sent` lacks some that arrived late.
+        const AccumulatorOptions batches{.codec = protocol::Codec::lz4,
+                                         .batch_size_bytes = std::size_t{64} << 10,
+                                         .linger = std::chrono::milliseconds(100),
+                                         .producer = {sending.producer, ProducerEpoch(0)},
+                                         .first_sequence = sent.next_sequence};
+        Producer producer(session_, {.topic = sending.source.topic, .max_batches_per_partition = 1}, batches);
+        RedriveCount& count = counts_[sending.source];
         while (!letters.empty() && !producer.stopped()) {
-            CLI_CO_TRY(contents, co_await take_originals(session_, source, letters));
-            for (const std::optional<RecordContent>& content : contents) {
-                ++(content ? added : count.gone);
-                if (content && asked_.execute) add(producer, source.partition, *content);
+            const auto contents = co_await take_originals(session_, sending.source, letters);
+            if (!contents) {
+                producer.abandon(contents.error());
+                break;
+            }
+            for (const std::optional<RecordContent>& content : *contents) {
+                if (content && sent.hashes.extract(hash_of(*content))) continue;
+                if (content && asked_.execute)
+                    add(producer, sending.source.partition, *content);
+                else
+                    ++(content ? count.records : count.gone);
             }
             producer.dispatch();
             co_await producer.wait_for_room();
         }
-        co_await producer.flush();
+        co_await producer.finish();
+        count.records += producer.acknowledged();
         if (producer.stopped()) co_return std::unexpected(producer.failure());
-        count.records += added;
         co_return Outcome<>();
-    }
-
-    Producer& producer_of(const std::string& topic) {
-        std::unique_ptr<Producer>& producer = producers_[topic];
-        if (!producer)
-            producer = std::make_unique<Producer>(
-                session_, ProducerOptions{.topic = topic, .max_batches_per_partition = 1},
-                AccumulatorOptions{.codec = protocol::Codec::lz4, .batch_size_bytes = std::size_t{64} << 10});
-        return *producer;
     }
 
     void add(Producer& producer, std::int32_t partition, const RecordContent& content) {
@@ -152,21 +227,19 @@ class Redrive {
                      {session_.shard().clock().wall_time(), view(content.key), view(content.value), headers});
     }
 
-    Task<Outcome<>> commit(const TopicPartition& partition, Offset next) {
+    Task<Outcome<>> commit(const TopicPartition& partition, Offset next, const std::string& text) {
+        if (!member_) co_return Outcome<>();
         const PartitionOffsets offsets{{partition, next}};
-        const Committer nobody;
-        CLI_CO_TRY(errors, co_await groups_.commit(progress_group_, nobody, offsets));
-        for (const auto& [name, error] : errors)
-            if (error != ErrorCode::none)
-                co_return std::unexpected(failure_of(error, fmt::format("the offsets of group '{}'", progress_group_)));
-        co_return Outcome<>();
+        const OffsetMetadata metadata{{partition, text}};
+        co_return co_await member_->commit(offsets, metadata);
     }
 
     Session& session_;
     const GroupRedrive& asked_;
     GroupClient groups_;
     const std::string progress_group_;
-    std::map<std::string, std::unique_ptr<Producer>> producers_;
+    std::optional<Membership> member_;  // with --execute
+    bool is_unknown_ = false;           // no share group, letter or progress has that name so far
     std::map<TopicPartition, RedriveCount> counts_;
 };
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include <moldau/base/number.h>
+#include <moldau/client/offsets.h>
 #include <moldau/client/records_reader.h>
 #include <moldau/client/single_partition.h>
 
@@ -27,6 +28,11 @@ Task<Outcome<Offset>> fetch_records(Session& session, const TopicPartition& part
     co_return end_of_batches(records, from);
 }
 
+std::unexpected<Failure> has_no_record(const TopicPartition& partition, Offset at) {
+    return failed(FailureKind::other,
+                  fmt::format("{} has no record at offset {} any more; repeat the command", to_text(partition), at));
+}
+
 std::optional<Bytes> owned(const std::optional<ByteView>& bytes) {
     return bytes.transform([](ByteView view) { return Bytes(view.begin(), view.end()); });
 }
@@ -40,9 +46,8 @@ std::string_view letter_header(const protocol::RecordView& letter, std::string_v
 
 }  // namespace
 
-Task<Outcome<Letters>> read_letters(Session& session, TopicPartition partition, Offset from, Offset end,
-                                    std::string group) {
-    Letters letters;
+Task<Outcome<>> read_letters(Session& session, TopicPartition partition, Offset end, std::string group,
+                             Letters& letters) {
     const RecordsReader::OnRecord add = [&](Offset at, Timestamp, const protocol::RecordView& letter) {
         const std::string topic(letter_header(letter, "__dlq.errors.topic"));
         const auto index = parse_number<std::int32_t>(letter_header(letter, "__dlq.errors.partition"));
@@ -51,12 +56,10 @@ Task<Outcome<Letters>> read_letters(Session& session, TopicPartition partition, 
             letters.by_source[{topic, *index}][Offset(*offset)] = {owned(letter.key), owned(letter.value)};
         return true;
     };
-    CLI_CO_TRY(next, co_await fetch_records(session, partition, from, letters_bytes, add));
-    if (next == from)
-        co_return failed(FailureKind::other, fmt::format("{} has no record at offset {} any more; repeat the command",
-                                                         to_text(partition), from));
+    CLI_CO_TRY(next, co_await fetch_records(session, partition, letters.next, letters_bytes, add));
+    if (next == letters.next) co_return has_no_record(partition, next);
     letters.next = std::min(next, end);
-    co_return letters;
+    co_return Outcome<>();
 }
 
 Task<Outcome<std::vector<std::optional<RecordContent>>>> take_originals(Session& session, TopicPartition source,
@@ -86,6 +89,40 @@ Task<Outcome<std::vector<std::optional<RecordContent>>>> take_originals(Session&
         }
     }
     co_return contents;
+}
+
+std::size_t hash_of(const RecordContent& content) {
+    const auto hash = [](const std::optional<Bytes>& bytes) {
+        return bytes ? std::hash<std::string_view>()(text_of(*bytes)) : 0;
+    };
+    return (31 * hash(content.key)) + hash(content.value);
+}
+
+Task<Outcome<SentRecords>> find_sent(Session& session, TopicPartition partition, Offset from, ProducerId producer,
+                                     Outage& outage) {
+    const TopicPartitionSet only{partition};
+    CLI_CO_TRY(starts, co_await list_offsets(session, only, earliest_offset, false, outage));
+    CLI_CO_TRY(ends, co_await list_offsets(session, only, latest_offset, false, outage));
+    SentRecords sent;
+    const RecordsReader::OnRecord add = [&sent](Offset, Timestamp, const protocol::RecordView& record) {
+        sent.hashes.insert(hash_of({owned(record.key), owned(record.value)}));
+        return true;
+    };
+    FetchOrder order{.partition = partition, .from = std::max(from, starts.at(partition)), .max_bytes = letters_bytes};
+    while (order.from < ends.at(partition)) {
+        CLI_CO_TRY(fetched, co_await fetch_from_any_tier(session, order));
+        const ByteView records = fetched.partitions.empty() ? ByteView() : fetched.partitions.front().records;
+        const Offset next = end_of_batches(records, order.from);
+        if (std::exchange(order.from, next) == next) co_return has_no_record(partition, next);
+        protocol::BatchIterator batches(records);
+        for (protocol::BatchView batch; batches.next(batch);) {
+            if (batch.producer_id() != producer) continue;
+            sent.next_sequence = protocol::sequence_after(batch.last_sequence(), 1);
+            if (const Result<> read = RecordsReader().read(batch.bytes(), from, {}, add); !read)
+                co_return std::unexpected(failure_of(read.error()));
+        }
+    }
+    co_return sent;
 }
 
 }  // namespace moldau::cli

@@ -3,10 +3,12 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include <moldau/client/outage.h>
 #include <moldau/client/session.h>
 #include <moldau/client/topic_partition.h>
 
@@ -26,14 +28,26 @@ struct Letters {
     Offset next{};  ///< in the dead-letter topic
 };
 
-/// Reads the next letters of `group` in [from, end), about one megabyte. Other records are skipped.
-runtime::Task<Outcome<Letters>> read_letters(Session& session, TopicPartition partition, Offset from, Offset end,
-                                             std::string group);
+/// Adds the next letters of `group` in [letters.next, end), about one megabyte. Other records are skipped.
+runtime::Task<Outcome<>> read_letters(Session& session, TopicPartition partition, Offset end, std::string group,
+                                      Letters& letters);
 
 /// Takes the first letters out of `letters`, at least one, and returns the content to send for each: the original
 /// record with its headers; the letter's copy if the original is gone; nullopt without either.
 runtime::Task<Outcome<std::vector<std::optional<RecordContent>>>> take_originals(Session& session,
                                                                                  TopicPartition source,
                                                                                  PartitionLetters& letters);
+
+/// Covers the key and the value, because a letter's copy lacks the headers of its original.
+std::size_t hash_of(const RecordContent& content);
+
+struct SentRecords {
+    std::multiset<std::size_t> hashes{};
+    std::int32_t next_sequence = 0;
+};
+
+/// Returns the records that `producer` has appended to `partition` from offset `from` on.
+runtime::Task<Outcome<SentRecords>> find_sent(Session& session, TopicPartition partition, Offset from,
+                                              ProducerId producer, Outage& outage);
 
 }  // namespace moldau::cli

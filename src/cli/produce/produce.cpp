@@ -2,7 +2,6 @@
 
 #include <moldau/base/plural.h>
 #include <moldau/client/producer.h>
-#include <moldau/protocol/messages/init_producer_id.h>
 
 #include "../commands.h"
 #include "output/progress.h"
@@ -32,25 +31,6 @@ Task<Outcome<std::vector<std::int32_t>>> find_partitions(Session& session, const
     if (asked.partition && !topic->partitions.contains(*asked.partition))
         co_return no_such_partition(asked.topic, *asked.partition, partitions.size());
     co_return partitions;
-}
-
-/// Idempotence needs an id; asked for until the coordinator is there, which may have to be made first.
-Task<Outcome<>> take_producer_id(const Context& context, AccumulatorOptions& batches) {
-    runtime::Shard& shard = context.session.shard();
-    protocol::InitProducerIdRequest request;
-    request.transactional_id = std::nullopt;
-    request.transaction_timeout_ms = 60'000;
-    const runtime::TimePoint deadline = context.session.deadline();
-    while (true) {
-        CLI_CO_TRY(answer, co_await context.session.call(request));
-        if (answer->error_code == ErrorCode::none) {
-            batches.producer = {answer->producer_id, answer->producer_epoch};
-            co_return Outcome<>();
-        }
-        Failure failure = failure_of(answer->error_code, "a producer id (not needed with --no-idempotent)");
-        if (!failure.retriable || shard.now() >= deadline) co_return std::unexpected(std::move(failure));
-        co_await runtime::sleep_until(shard, runtime::after(shard.now(), std::chrono::milliseconds(100)));
-    }
 }
 
 ExitCode report_end(const Context& context, const Producer& producer, const InputPump& pump) {
@@ -106,8 +86,10 @@ CommandTask produce_plainly(const Context& context, const Produce& asked, std::v
                             RecordEncoder encoder) {
     AccumulatorOptions batches = batches_of(asked);
     if (asked.idempotent) {
-        const Outcome<> taken = co_await take_producer_id(context, batches);
+        const Outcome<ProducerIdentity> taken =
+            co_await take_producer_id(context.session, "a producer id (not needed with --no-idempotent)");
         if (!taken) co_return context.report(taken.error());
+        batches.producer = *taken;
     }
     // An interrupt ends the input; the whole lines that were read are delivered.
     Terminal& terminal = context.world.terminal;

@@ -232,8 +232,9 @@ void Membership::ask_to_rejoin() {
     if (on_rejoin_) on_rejoin_();
 }
 
-Task<Outcome<>> Membership::commit(PartitionOffsets offsets) {
-    CLI_CO_TRY(errors, co_await groups_.commit(options_.group, {member_id_, generation_}, std::move(offsets)));
+Task<Outcome<>> Membership::commit(PartitionOffsets offsets, OffsetMetadata metadata) {
+    const Committer member{member_id_, generation_};
+    CLI_CO_TRY(errors, co_await groups_.commit(options_.group, member, std::move(offsets), std::move(metadata)));
     for (const auto& [partition, error] : errors) {
         if (error == ErrorCode::none) continue;
         Failure failure = failure_of(error, to_text(partition));

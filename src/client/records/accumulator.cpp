@@ -9,7 +9,7 @@ Accumulator::Opened::iterator Accumulator::open(std::int32_t partition, runtime:
     if (options_.producer.id != no_producer_id) {
         batch.producer_id = options_.producer.id;
         batch.producer_epoch = options_.producer.epoch;
-        batch.base_sequence = next_sequences_[partition];
+        batch.base_sequence = protocol::sequence_after(options_.first_sequence, next_sequences_[partition]);
         batch.transactional = options_.transactional;
     }
     return open_.emplace(partition, Open{protocol::BatchBuilder(batch), now}).first;

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <moldau/client/producer.h>
+#include <moldau/protocol/messages/init_producer_id.h>
 #include <moldau/protocol/messages/produce.h>
 
 namespace moldau::cli {
@@ -29,6 +30,22 @@ protocol::ProduceRequest request_of(const ProducerOptions& options, const std::v
 }
 
 }  // namespace
+
+Task<Outcome<ProducerIdentity>> take_producer_id(Session& session, const char* subject) {
+    runtime::Shard& shard = session.shard();
+    protocol::InitProducerIdRequest request;
+    request.transactional_id = std::nullopt;
+    request.transaction_timeout_ms = 60'000;
+    const TimePoint deadline = session.deadline();
+    while (true) {
+        CLI_CO_TRY(answer, co_await session.call(request));
+        if (answer->error_code == ErrorCode::none)
+            co_return ProducerIdentity{answer->producer_id, answer->producer_epoch};
+        Failure failure = failure_of(answer->error_code, subject);
+        if (!failure.retriable || shard.now() >= deadline) co_return std::unexpected(std::move(failure));
+        co_await runtime::sleep_until(shard, runtime::after(shard.now(), std::chrono::milliseconds(100)));
+    }
+}
 
 Producer::Producer(Session& session, ProducerOptions options, AccumulatorOptions batches, OnDelivery on_delivery)
     : session_(session),

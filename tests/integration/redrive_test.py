@@ -1,0 +1,124 @@
+#!/usr/bin/env python3
+"""`group redrive` sends each dead letter once, whatever interrupts it."""
+
+import json
+import random
+import struct
+import subprocess
+import threading
+import unittest
+
+import integration
+from integration import processes
+
+# isort: split
+import moldau_broker
+from cutting_proxy import PRODUCE, CuttingProxy
+from mirrors import Site
+
+TARGETS = (("earlier", 0), ("held-topic", 0), ("held-topic", 1))
+LETTERS = 900
+SETTINGS = {"offsets.topic.num.partitions": 1, "group.initial.rebalance.delay.ms": 0}
+
+
+class HoldingProxy(CuttingProxy):
+    """Passes `allowed` Produces for held-topic on, and holds the next one until `released` is set."""
+
+    def __init__(self, port, broker_port):
+        self.allowed = None
+        self.is_holding, self.released = threading.Event(), threading.Event()
+        super().__init__(port, broker_port, seed=1)
+        self.is_cutting = False
+
+    def _on_request(self, pair, frame):
+        if struct.unpack_from(">h", frame, 4)[0] == PRODUCE and b"held-topic" in frame and self.allowed is not None:
+            self.allowed -= 1
+            if self.allowed < 0:
+                self.allowed = None
+                self.is_holding.set()
+                self.released.wait(processes.DEADLINE_S)
+        super()._on_request(pair, frame)
+
+
+class RedriveTest(unittest.TestCase):
+    def setUp(self):
+        (port,) = processes.free_ports(1)
+        advertised = {"advertised.listeners": f"PLAINTEXT://127.0.0.1:{port}"}
+        self.node = self.enterContext(integration.broker(**SETTINGS | advertised))
+        self.proxy = HoldingProxy(port, self.node.port)
+        self.addCleanup(self.proxy.close)
+        self.addCleanup(self.proxy.released.set)
+        self.site = Site(self.node.address)
+        for topic, partitions in (("earlier", 1), ("held-topic", 2), ("dlq.jobs", 1)):
+            self.site.run("topic", "create", topic, "--partitions", partitions)
+        # Equal values show that a run does not take another producer's records, or its own earlier ones, for sent.
+        self.values = [random.Random(number % 700).randbytes(250).hex() for number in range(LETTERS)]
+        for offset in range(LETTERS // 100):
+            for topic, partition in TARGETS:
+                self.add_letters(topic, partition, offset * 100)
+        self.command = ("group", "redrive", "g", "--from", "dlq.jobs")
+
+    def add_letters(self, topic, partition, first):
+        def letter(offset):
+            source = {"topic": topic, "partition": partition, "offset": 10_000 + offset, "group": "g"}
+            headers = [{"key": f"__dlq.errors.{key}", "value": str(text)} for key, text in source.items()]
+            return json.dumps({"value": self.values[offset], "headers": headers})
+
+        self.site.write("dlq.jobs", map(letter, range(first, first + 100)), "--json")
+
+    def start_run(self):
+        command = [moldau_broker.binary(), *self.command, "--execute", "-b", self.node.address]
+        run = self.enterContext(subprocess.Popen(command, stdout=subprocess.DEVNULL))
+        self.addCleanup(run.kill)
+        return run
+
+    def start_held_run(self, produces):
+        self.proxy.is_holding.clear()
+        self.proxy.allowed = produces
+        run = self.start_run()
+        self.assertTrue(self.proxy.is_holding.wait(processes.DEADLINE_S))
+        return run
+
+    def read(self, topic, partition):
+        return self.site.read(topic, "-p", str(partition))
+
+    def check_each_was_sent_once(self, foreign=()):
+        for target in TARGETS:
+            expected = [*self.values, *(foreign if target == TARGETS[1] else ())]
+            found = self.read(*target)
+            self.assertEqual(len(found), len(expected), target)
+            self.assertTrue(sorted(found) == sorted(expected), target)
+        self.assertEqual(self.site.json(*self.command), [])
+
+    def test_runs_after_kills_send_the_rest(self):
+        # A partition takes several batches of the first megabyte of letters, so both runs end within the second one.
+        self.start_held_run(1).kill()
+        self.assertTrue(0 < len(self.read(*TARGETS[1])) < len(self.read(*TARGETS[0])))
+        self.site.write("held-topic", self.values, "-p", 0)
+        sent = sum(len(self.read(*target)) for target in TARGETS) - LETTERS
+        self.assertEqual(sum(row["records"] for row in self.site.json(*self.command)), len(TARGETS) * LETTERS - sent)
+        self.start_held_run(1).kill()
+        self.site.run(*self.command, "--execute")
+        self.check_each_was_sent_once(foreign=self.values)
+
+    def test_lost_responses_repeat_nothing(self):
+        self.proxy.is_cutting = True
+        self.site.run(*self.command, "--execute")
+        self.assertGreater(self.proxy.cuts, 0)
+        self.check_each_was_sent_once()
+
+    def test_two_runs_at_once_repeat_nothing(self):
+        first = self.start_held_run(2)
+        second = self.start_run()
+
+        def has_met_the_first():
+            return second.poll() is not None or "PreparingRebalance" in self.site.run("group", "list")
+
+        processes.wait_until(has_met_the_first, "the second run")
+        self.proxy.released.set()
+        self.assertIn(0, [run.wait(processes.DEADLINE_S) for run in (first, second)])
+        self.check_each_was_sent_once()
+
+
+if __name__ == "__main__":
+    unittest.main()
