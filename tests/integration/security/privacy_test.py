@@ -178,6 +178,8 @@ class SecretsTest(WithDirectory):
 
     def test_running_node_shows_neither_a_pasted_key_nor_the_login_of_a_url(self):
         url = f"sasl.oauthbearer.token.endpoint.url=https://app:{SECRET}@127.0.0.1/token"
+        url += f"\nsasl.oauthbearer.jwks.endpoint.url=https://127.0.0.1/keys?token={SECRET}"
+        url += f"\nmoldau.tables.catalog.s3.endpoint=app:{SECRET}@127.0.0.1"
         self.write_settings(f"ssl.keystore.key={self.key}# {self.key}{url}\nnum.partitions=7")
         shown = self.format()
         command = [moldau_broker.binary(), "broker", "--verbose", "--config", str(self.file)]
@@ -204,6 +206,7 @@ class SecretsTest(WithDirectory):
             "num.partitions=" + self.key.replace("\n", "\\\n") + "\n",
             f"num.partitions=https://app:a/{SECRET}@127.0.0.1/",
             "\n".join(f"{key}={value}" for key, value in provider.items()),
+            "\n".join(f"{key}={value}".replace("http://", "") for key, value in provider.items()),
         ):
             with self.subTest(mistake[:30]):
                 self.write_settings(mistake)

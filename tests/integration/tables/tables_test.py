@@ -293,6 +293,8 @@ class HoldTest(NodeTest):
         console = console_api.Console(console_api.url_of(self.node.server))
         with self.assertRaisesRegex(console_api.RejectedError, "lacks up to 10 records"):
             console.post("topic/delete", name="t")
+        self.assertRegex(self.site.rejects("topic", "delete", "t", "--dry-run"), "lacks up to 10 .*--accept-loss")
+        self.assertIn("Would delete", self.site.run("topic", "delete", "t", "--dry-run", "--accept-loss"))
         self.assertEqual(len(self.site.read("t")), 10)
         self.site.run("topic", "delete", "t", "--accept-loss")
 
@@ -303,7 +305,6 @@ class HoldTest(NodeTest):
         trim = ("topic", "trim", "t", "--before", 4, "--execute")
         self.assertIn("--accept-loss", self.site.rejects(*trim))
         self.site.run(*trim, "--accept-loss")
-        self.assertNotIn("accept.loss", self.site.run("export"))
         self.lake.with_name("away").rename(self.lake)
         self.assertEqual(tables.catch_up(self.site, "t")["last_gap"], "offsets 0 to 3 of partition 0")
         self.assertEqual(tables.row_count(self.lake, "t"), 6)

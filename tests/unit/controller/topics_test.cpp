@@ -263,6 +263,14 @@ TEST_F(DeletedTopics, NamedTwiceInAnyWayAreKept) {
     EXPECT_EQ(cluster.image().find_topic("events"), nullptr);
 }
 
+TEST_F(DeletedTopics, StayIfTheirClosureHasEnded) {
+    DeleteTopicsRequest request;
+    request.topics.emplace_back().topic_id = id;
+    request.topics.back().closure = Text("1");
+    EXPECT_EQ(cluster.send(request).responses.at(0).error_code, ErrorCode::policy_violation);
+    EXPECT_NE(cluster.image().find_topic("events"), nullptr);
+}
+
 TEST(DisabledDeletion, RefusesEveryTopicOfTheRequest) {
     Cluster cluster({{"delete.topic.enable", "false"}});
     cluster.start_broker(1);
