@@ -67,6 +67,12 @@ class GroupClient {
     /// Deletes the state of all partitions of their topics.
     runtime::Task<Outcome<PartitionErrors>> delete_share_offsets(std::string group, TopicPartitionSet partitions);
 
+    /// Returns the committed offsets, or the start offsets of a share group; none if the group does not exist.
+    runtime::Task<Outcome<PartitionOffsets>> offsets_of(std::string group, bool is_share);
+    /// Sets them for a group without members. Fails if that fails for a partition.
+    runtime::Task<Outcome<>> set_offsets(std::string group, bool is_share, PartitionOffsets offsets,
+                                         OffsetMetadata metadata = {});
+
     /// The broker that coordinates the group; asked for once, until it is forgotten.
     runtime::Task<Outcome<NodeId>> coordinator(std::string group) { return coordinators_.find(std::move(group)); }
     void forget_coordinator(const std::string& group) { coordinators_.forget(group); }

@@ -143,26 +143,9 @@ Task<Outcome<>> drop_foreign_topics(Session& session, RestorePlan& plan) {
 
 Task<Outcome<>> restore_group(GroupClient& groups, const std::string& id, bool is_share, PartitionOffsets offsets,
                               client::OffsetMetadata texts) {
-    PartitionOffsets present;
-    if (is_share) {
-        Outcome<client::ShareOffsets> shared = co_await groups.share_offsets(id);
-        if (!shared && shared.error().code != FailureKind::not_found) co_return std::unexpected(shared.error());
-        if (shared) present = std::move(shared->starts);
-    } else {
-        MOLDAU_CO_TRY(committed, co_await groups.committed(id));
-        present = std::move(committed);
-    }
+    MOLDAU_CO_TRY(present, co_await groups.offsets_of(id, is_share));
     std::erase_if(offsets, [&present](const auto& each) { return present.contains(each.first); });
-    if (offsets.empty()) co_return Outcome<>();
-    Outcome<client::PartitionErrors> committed;
-    if (is_share)
-        committed = co_await groups.alter_share_offsets(id, offsets);
-    else
-        committed = co_await groups.commit(id, {}, offsets, texts);
-    MOLDAU_CO_TRY(errors, std::move(committed));
-    for (const auto& [name, error] : errors)
-        if (error != protocol::ErrorCode::none) co_return std::unexpected(client::failure_of(error, to_text(name)));
-    co_return Outcome<>();
+    co_return co_await groups.set_offsets(id, is_share, std::move(offsets), std::move(texts));
 }
 
 std::int32_t minimum_in_sync_of(const declared::ClusterState& state) {

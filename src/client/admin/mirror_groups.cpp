@@ -14,30 +14,10 @@ using runtime::Task;
 
 namespace {
 
-Task<Outcome<PartitionOffsets>> read_group_offsets(GroupClient& groups, const OffsetInTail& group) {
-    if (!group.is_share_group) co_return co_await groups.committed(group.group);
-    CLI_CO_TRY(shared, co_await groups.share_offsets(group.group));
-    co_return std::move(shared.starts);
-}
-
-Task<Outcome<>> write_group_offsets(GroupClient& groups, const OffsetInTail& group, PartitionOffsets offsets) {
-    if (offsets.empty()) co_return Outcome<>();
-    Outcome<PartitionErrors> committed;
-    if (group.is_share_group)
-        committed = co_await groups.alter_share_offsets(group.group, offsets);
-    else
-        committed = co_await groups.commit(group.group, {}, offsets);
-    CLI_CO_TRY(errors, std::move(committed));
-    for (const auto& [name, error] : errors)
-        if (error != protocol::ErrorCode::none)
-            co_return std::unexpected(failure_of(error, fmt::format("group '{}', {}", group.group, to_text(name))));
-    co_return Outcome<>();
-}
-
 Task<Outcome<OffsetInTail>> offsets_in_tails(GroupClient& groups, const ListedGroup& group,
                                              const DivergedTails& tails) {
     OffsetInTail found{group.id, group.type == "share"};
-    CLI_CO_TRY(offsets, co_await read_group_offsets(groups, found));
+    CLI_CO_TRY(offsets, co_await groups.offsets_of(group.id, found.is_share_group));
     for (const auto& [name, offset] : offsets) {
         const auto tail = tails.find(name);
         if (tail == tails.end()) continue;
@@ -121,7 +101,8 @@ Task<Outcome<>> lower_group_offsets(Session& session, DivergedTails tails) {
     CLI_CO_TRY(found, co_await find_readers(session, tails));
     CLI_CO_CHECK(check_no_members(found, "a diverged partition"));
     GroupClient groups(session, [](const std::string&) {});
-    for (const OffsetInTail& each : found) CLI_CO_CHECK(co_await write_group_offsets(groups, each, each.lowered));
+    for (const OffsetInTail& each : found)
+        CLI_CO_CHECK(co_await groups.set_offsets(each.group, each.is_share_group, each.lowered));
     co_return Outcome<>();
 }
 
@@ -142,10 +123,10 @@ Task<Outcome<>> return_group_offsets(Session& session, const MirrorOverview& ove
     for (const OffsetInTail& each : saved) {
         CLI_CO_TRY(coordinator, co_await groups.coordinator(each.group));
         CLI_CO_CHECK(co_await check_coordinator_knows(session, coordinator, overview, each.present));
-        CLI_CO_TRY(offsets, co_await read_group_offsets(groups, each));
+        CLI_CO_TRY(offsets, co_await groups.offsets_of(each.group, each.is_share_group));
         PartitionOffsets missing = each.present;
         std::erase_if(missing, [&offsets](const auto& entry) { return offsets.contains(entry.first); });
-        CLI_CO_CHECK(co_await write_group_offsets(groups, each, std::move(missing)));
+        CLI_CO_CHECK(co_await groups.set_offsets(each.group, each.is_share_group, std::move(missing)));
     }
     co_return Outcome<>();
 }

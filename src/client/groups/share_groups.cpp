@@ -101,6 +101,24 @@ Task<Outcome<PartitionErrors>> GroupClient::alter_share_offsets(std::string grou
     co_return errors;
 }
 
+Task<Outcome<PartitionOffsets>> GroupClient::offsets_of(std::string group, bool is_share) {
+    if (!is_share) co_return co_await committed(std::move(group));
+    Outcome<ShareOffsets> shared = co_await share_offsets(std::move(group));
+    if (!shared && shared.error().code != FailureKind::not_found) co_return std::unexpected(shared.error());
+    co_return shared ? std::move(shared->starts) : PartitionOffsets();
+}
+
+Task<Outcome<>> GroupClient::set_offsets(std::string group, bool is_share, PartitionOffsets offsets,
+                                         OffsetMetadata metadata) {
+    if (offsets.empty()) co_return Outcome<>();
+    auto change = is_share ? alter_share_offsets(group, offsets) : commit(group, {}, offsets, metadata);
+    MOLDAU_CO_TRY(errors, co_await std::move(change));
+    for (const auto& [name, error] : errors)
+        if (error != protocol::ErrorCode::none)
+            co_return std::unexpected(failure_of(error, fmt::format("group '{}', {}", group, to_text(name))));
+    co_return Outcome<>();
+}
+
 Task<Outcome<PartitionErrors>> GroupClient::delete_share_offsets(std::string group, TopicPartitionSet partitions) {
     protocol::DeleteShareGroupOffsetsRequest request{.group_id = Text::borrow(group)};
     for (const std::string& topic : topics_of(partitions)) request.topics.push_back({Text(topic)});

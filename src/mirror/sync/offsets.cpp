@@ -257,10 +257,7 @@ class OffsetRound {
     }
 
     Task<Outcome<PartitionOffsets>> ask_local(const client::ListedGroup& group) {
-        if (group.type != "share") co_return co_await local_.groups.committed(group.id);
-        Outcome<client::ShareOffsets> shared = co_await local_.groups.share_offsets(group.id);
-        if (!shared && shared.error().code != client::FailureKind::not_found) co_return std::unexpected(shared.error());
-        co_return shared ? std::move(shared->starts) : PartitionOffsets();
+        return local_.groups.offsets_of(group.id, group.type == "share");
     }
 
     /// Removes the offsets that the source lacks: those that came from there and have not moved, and with `resets` all
@@ -414,9 +411,7 @@ class OffsetRound {
     Task<Outcome<bool>> set_share_starts(std::string group, PartitionOffsets offsets) {
         MOLDAU_CO_TRY(info, co_await local_.groups.describe_share_group(group));
         if (info && !info->members.empty()) co_return false;
-        MOLDAU_CO_TRY(errors, co_await local_.groups.alter_share_offsets(group, std::move(offsets)));
-        for (const auto& [name, error] : errors)
-            if (error != ErrorCode::none) co_return std::unexpected(client::failure_of(error, to_text(name)));
+        MOLDAU_CO_CHECK(co_await local_.groups.set_offsets(group, true, std::move(offsets)));
         co_return true;
     }
 

@@ -34,40 +34,28 @@ void list_setting_changes(const PreviewSite& here, const metadata::Image& image,
     }
 }
 
-Task<Outcome<client::PartitionOffsets>> previewed_offsets(client::GroupClient& groups,
-                                                          const client::ListedGroup& group) {
-    if (group.type != "share") co_return co_await groups.committed(group.id);
-    Outcome<client::ShareOffsets> shared = co_await groups.share_offsets(group.id);
-    if (!shared && shared.error().code != client::FailureKind::not_found) co_return std::unexpected(shared.error());
-    co_return shared ? std::move(shared->starts) : client::PartitionOffsets();
-}
-
-Task<Outcome<>> list_offset_changes(client::GroupClient& source, client::GroupClient& local,
+/// A group that is not copied has no `source`, and moves back only if it has read beyond `new_ends`.
+Task<Outcome<>> list_offset_changes(client::GroupClient* source, client::GroupClient& local,
                                     const client::ListedGroup& group, const PreviewTopics& topics,
+                                    const client::PartitionOffsets& new_ends,
                                     protocol::DescribeMirrorsResponse& response) {
-    MOLDAU_CO_TRY(theirs, co_await previewed_offsets(source, group));
-    MOLDAU_CO_TRY(own, co_await previewed_offsets(local, group));
-    for (const auto& [name, offset] : theirs) own.try_emplace(name, no_offset);
+    const bool is_share = group.type == "share";
+    MOLDAU_CO_TRY(own, co_await local.offsets_of(group.id, is_share));
+    client::PartitionOffsets wanted;
+    if (source != nullptr) {
+        MOLDAU_CO_TRY(theirs, co_await source->offsets_of(group.id, is_share));
+        wanted = std::move(theirs);
+    }
+    for (const auto& [name, offset] : wanted) own.try_emplace(name, no_offset);
     for (const auto& [name, before] : own) {
-        const auto found = theirs.find(name);
         // The mirror removes no start offset of a share group.
-        const Offset after = found != theirs.end() ? found->second : group.type == "share" ? before : no_offset;
+        Offset after = source == nullptr || is_share ? before : no_offset;
+        if (wanted.contains(name)) after = wanted.at(name);
+        if (source == nullptr && new_ends.contains(name)) after = std::min(before, new_ends.at(name));
         if (topics.contains(name.topic) && after != before)
             response.offset_changes.push_back(
-                {group.id, name.topic, PartitionIndex(name.partition), before, after, group.type == "share"});
+                {group.id, name.topic, PartitionIndex(name.partition), before, after, is_share});
     }
-    co_return Outcome<>();
-}
-
-/// A group that the source does not know moves back only if it has read removed records.
-Task<Outcome<>> list_lowered_offsets(client::GroupClient& local, const client::ListedGroup& group,
-                                     const client::PartitionOffsets& new_ends,
-                                     protocol::DescribeMirrorsResponse& response) {
-    MOLDAU_CO_TRY(own, co_await previewed_offsets(local, group));
-    for (const auto& [name, before] : own)
-        if (const auto end = new_ends.find(name); end != new_ends.end() && before > end->second)
-            response.offset_changes.push_back(
-                {group.id, name.topic, PartitionIndex(name.partition), before, end->second, group.type == "share"});
     co_return Outcome<>();
 }
 
@@ -202,9 +190,8 @@ Task<Outcome<>> list_changes(client::Session& source, const PreviewSite& here, c
     for (std::size_t next = 0; next < all.size();) {
         std::vector<Task<Outcome<>>> tasks;
         for (; next < all.size() && tasks.size() < previewed_groups_at_once; ++next)
-            tasks.push_back(next < groups.size()
-                                ? list_offset_changes(source_groups, local_groups, all[next], topics, response)
-                                : list_lowered_offsets(local_groups, all[next], new_ends, response));
+            tasks.push_back(list_offset_changes(next < groups.size() ? &source_groups : nullptr, local_groups,
+                                                all[next], topics, new_ends, response));
         const std::vector<Outcome<>> outcomes = co_await runtime::all(source.shard(), std::move(tasks));
         for (const Outcome<>& outcome : outcomes) MOLDAU_CO_CHECK(outcome);
     }
