@@ -85,7 +85,15 @@ class ShardMirrors {
             if (open == nullptr || &(*open)->shard() != &sessions.shard()) continue;
             const auto position = (*open)->copying.mirror_position();
             if (!position) continue;
-            Response::PartitionReport& partition = topic.partitions.emplace_back(report_of(*position));
+            Response::PartitionReport& partition = topic.partitions.emplace_back();
+            partition.leader_epoch = position->leader_epoch;
+            partition.log_start = position->log_start;
+            partition.follower_start = position->follower_start;
+            partition.log_end = position->log_end;
+            partition.high_watermark = position->high_watermark;
+            partition.replicated_end = position->replicated_end;
+            partition.own_start = position->own_start;
+            partition.open_transactions = position->open_transactions;
             partition.partition_index = PartitionIndex(index);
             partition.stable_end = (*open)->log().last_stable_offset(position->high_watermark);
             partition.size_bytes = static_cast<std::int64_t>((*open)->log().size_bytes());
@@ -112,19 +120,6 @@ class ShardMirrors {
     runtime::Gate tasks;
 
  private:
-    static Response::PartitionReport report_of(const replication::MirrorPosition& position) {
-        Response::PartitionReport report;
-        report.leader_epoch = position.leader_epoch;
-        report.log_start = position.log_start;
-        report.follower_start = position.follower_start;
-        report.log_end = position.log_end;
-        report.high_watermark = position.high_watermark;
-        report.replicated_end = position.replicated_end;
-        report.own_start = position.own_start;
-        report.open_transactions = position.open_transactions;
-        return report;
-    }
-
     node::Node& node_;
     std::map<std::string, std::shared_ptr<Copier>> copiers_;
 };
@@ -240,12 +235,9 @@ class BrokerMirrors final : public background::Service, public node::MirrorPort 
             case MirrorAction::report:
                 co_return co_await report();
             case MirrorAction::synchronize:
-                if (!request.topics.empty()) co_return co_await copy_schemas(request);
-                co_return co_await synchronize(request.mirror.str(), false);
             case MirrorAction::define:
-                co_return co_await synchronize(request.mirror.str(), true);
             case MirrorAction::compare_records:
-                outcome = co_await compare_records(request, response);
+                outcome = co_await serve_on_duty(request, response);
                 break;
             case MirrorAction::check:
                 outcome = co_await check_source(sessions, node_.view(first_).image, request, response);
@@ -271,53 +263,39 @@ class BrokerMirrors final : public background::Service, public node::MirrorPort 
         return found == synchronizers_.end() ? nullptr : found->second;
     }
 
-    Task<Outcome<>> compare_records(const protocol::DescribeMirrorsRequest& request, Response& response) {
-        const std::shared_ptr<Synchronizer> synchronizer = find_synchronizer(request.mirror.str());
-        if (!synchronizer) {
-            response.error_code = ErrorCode::not_coordinator;
-            co_return Outcome<>();
-        }
+    /// Serves the actions that need the mirror's synchronizer. Other brokers respond with NOT_COORDINATOR.
+    Task<Outcome<>> serve_on_duty(const protocol::DescribeMirrorsRequest& request, Response& response) {
+        const std::string mirror = request.mirror.str();
+        const std::shared_ptr<Synchronizer> synchronizer = find_synchronizer(mirror);
+        response.error_code = ErrorCode::not_coordinator;
+        if (!synchronizer) co_return Outcome<>();
+        const auto action = static_cast<MirrorAction>(request.action);
         std::vector<std::string> topics;
         topics.reserve(request.topics.size());
         for (const protocol::Text& name : request.topics) topics.push_back(name.str());
-        MOLDAU_CO_TRY(progress, co_await synchronizer->compare_records(std::move(topics), request.comparison));
-        response.comparison = progress.comparison;
-        response.compared_offsets = progress.compared_offsets;
-        Response::MirrorReport& report = response.mirrors.emplace_back();
-        for (const auto& [kind, subject, message] : progress.differences)
-            report.problems.push_back({kind, subject, protocol::error_text(message)});
-        co_return Outcome<>();
-    }
-
-    Task<Response> synchronize(std::string mirror, bool is_defining) {
-        const std::shared_ptr<Synchronizer> synchronizer = find_synchronizer(mirror);
-        Response response;
-        bool is_complete = false;
-        if (synchronizer) is_complete = co_await synchronizer->complete_round(is_defining);
-        if (is_complete) {
-            response.mirrors.push_back(report_of(mirror, *node_.view(first_).image, synchronizer.get()));
+        Response::MirrorReport report;
+        std::vector<client::RoundProblem> problems;
+        if (action == MirrorAction::compare_records) {
+            MOLDAU_CO_TRY(progress, co_await synchronizer->compare_records(std::move(topics), request.comparison));
+            response.comparison = progress.comparison;
+            response.compared_offsets = progress.compared_offsets;
+            problems = std::move(progress.differences);
+        } else if (action == MirrorAction::synchronize && !topics.empty()) {
+            const runtime::Gate::Hold hold = shards_.front()->tasks.enter();
+            if (!hold) co_return Outcome<>();
+            std::set<std::string> names(topics.begin(), topics.end());
+            problems = co_await synchronizer->copy_schemas(std::move(names));
+            report.taken_schema_ids = synchronizer->taken_schema_ids();
         } else {
-            response.error_code = ErrorCode::not_coordinator;
+            const bool is_complete = co_await synchronizer->complete_round(action == MirrorAction::define);
+            if (!is_complete) co_return Outcome<>();
+            report = report_of(mirror, *node_.view(first_).image, synchronizer.get());
         }
-        co_return response;
-    }
-
-    Task<Response> copy_schemas(const protocol::DescribeMirrorsRequest& request) {
-        const std::shared_ptr<Synchronizer> synchronizer = find_synchronizer(request.mirror.str());
-        const runtime::Gate::Hold hold = shards_.front()->tasks.enter();
-        Response response;
-        if (!synchronizer || !hold) {
-            response.error_code = ErrorCode::not_coordinator;
-            co_return response;
-        }
-        std::set<std::string> topics;
-        for (const protocol::Text& name : request.topics) topics.insert(name.str());
-        const std::vector<client::RoundProblem> problems = co_await synchronizer->copy_schemas(std::move(topics));
-        Response::MirrorReport& report = response.mirrors.emplace_back();
         for (const auto& [kind, subject, message] : problems)
             report.problems.push_back({kind, subject, protocol::error_text(message)});
-        report.taken_schema_ids = synchronizer->taken_schema_ids();
-        co_return response;
+        response.mirrors.push_back(std::move(report));
+        response.error_code = ErrorCode::none;
+        co_return Outcome<>();
     }
 
     static Response::MirrorReport report_of(const std::string& name, const metadata::Image& image,

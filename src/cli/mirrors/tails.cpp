@@ -164,12 +164,6 @@ std::vector<std::string> find_last_copies(const Context& context, const std::str
     return reasons;
 }
 
-MirrorTask discard_tails(const Context& context, const ClusterTails& tails) {
-    for (const auto& [name, files] : tails.partitions)
-        for (const TailFile& file : files) CLI_CO_CHECK(co_await discard_tail(context.session, name.topic, file));
-    co_return Outcome<>();
-}
-
 }  // namespace
 
 MirrorTask handle_saved_tails(const Context& context, const MirrorCommand& asked) {
@@ -226,7 +220,8 @@ MirrorTask handle_saved_tails(const Context& context, const MirrorCommand& asked
         // Produced records are recognized only as long as all tails of their partition exist.
         if (!counts.empty())
             context.note("All records are produced. If discarding the tails fails, repeat the command without --to.");
-        CLI_CO_CHECK(co_await discard_tails(context, tails));
+        for (const auto& [name, files] : tails.partitions)
+            for (const TailFile& file : files) CLI_CO_CHECK(co_await discard_tail(context.session, name.topic, file));
     }
     if (!changes || tails.partitions.empty()) co_return Outcome<>();
     if (!asked.executes) {

@@ -87,12 +87,7 @@ std::vector<MirrorDifference> compare_all_ends(const MirrorOperation& operation,
 std::vector<MirrorDifference> select_problems(const MirrorOperation& operation, std::vector<RoundProblem> problems) {
     using namespace round_problems;
     const std::set<std::string_view> selected(operation.topics.begin(), operation.topics.end());
-    // Brokers of 0.6 repeat the problem of a group as an incomplete copy.
-    std::set<std::pair<std::string, std::string>> of_groups;
-    for (const RoundProblem& problem : problems)
-        if (problem.kind == group) of_groups.emplace(problem.subject, problem.message);
     std::erase_if(problems, [&](const RoundProblem& problem) {
-        if (problem.kind == incomplete && of_groups.contains({problem.subject, problem.message})) return true;
         if (problem.subject.empty() || problem.kind == offsets || selected.contains(problem.subject)) return false;
         return !operation.is_for_all || !is_of_kind(problem, {conflict, topic, schemas});
     });

@@ -37,6 +37,18 @@ MirrorOperation with_mirror_topics(MirrorOperation operation, const MirrorOvervi
     return operation;
 }
 
+MirrorOperation without_promoted(const MirrorOperation& operation, const MirrorOverview& overview) {
+    return with_mirror_topics(operation, overview, [](MirrorState state) { return state != MirrorState::promoted; });
+}
+
+/// Fails for a topic that does not follow its source, and will not by itself.
+Outcome<> check_following(const MirrorOverview& overview, const std::vector<std::string>& topics) {
+    for (const std::string& name : topics)
+        if (const MirroredTopic& topic = mirrored_topic(overview, name); topic.state != MirrorState::mirroring)
+            return wrong_mirror_state(name, topic);
+    return check_none_stopped(overview, topics);
+}
+
 std::string reason_not_caught_up(const MirrorPartition& partition) {
     if (std::string reason = reason_not_copying(partition); !reason.empty()) return reason;
     if (const std::int64_t lag = partition.lag_records().value_or(0); lag > 0)
@@ -69,13 +81,9 @@ MirrorStep compare_with_source_ends(const MirrorOperation& operation, const Mirr
 
 MirrorStep promote_once(const MirrorOperation& all, const MirrorOverview& overview,
                         std::vector<std::string>& active_groups) {
-    const MirrorOperation operation =
-        with_mirror_topics(all, overview, [](MirrorState state) { return state != MirrorState::promoted; });
+    const MirrorOperation operation = without_promoted(all, overview);
     if (operation.topics.empty()) co_return "";
-    for (const std::string& name : operation.topics)
-        if (const MirroredTopic& topic = mirrored_topic(overview, name); topic.state != MirrorState::mirroring)
-            co_return wrong_mirror_state(name, topic);
-    CLI_CO_CHECK(check_none_stopped(overview, operation.topics));
+    CLI_CO_CHECK(check_following(overview, operation.topics));
     if (std::string reason = first_partition_reason(overview, operation.topics, reason_not_caught_up); !reason.empty())
         co_return reason;
     CLI_CO_TRY(before, co_await compare_with_source_ends(operation, overview));
@@ -123,12 +131,8 @@ Task<Outcome<>> check_one_writer(const MirrorOperation& operation, const MirrorO
 
 MirrorStep await_switch_start(const MirrorOperation& operation, const MirrorOperation& back,
                               const MirrorOverview& overview) {
-    const auto copies =
-        with_mirror_topics(operation, overview, [](MirrorState state) { return state != MirrorState::promoted; });
-    for (const std::string& name : copies.topics)
-        if (const MirroredTopic& topic = mirrored_topic(overview, name); topic.state != MirrorState::mirroring)
-            co_return wrong_mirror_state(name, topic);
-    CLI_CO_CHECK(check_none_stopped(overview, copies.topics));
+    const auto copies = without_promoted(operation, overview);
+    CLI_CO_CHECK(check_following(overview, copies.topics));
     std::string reason = first_partition_reason(overview, copies.topics, [](const MirrorPartition& partition) {
         const bool is_far =
             partition.phase == protocol::MirrorPhase::copying && partition.lag_ms > max_lag_for_switch_ms;
@@ -217,8 +221,7 @@ Task<Outcome<>> cancel_switch(MirrorOperation operation, MirrorOperation back) {
     // NOLINTNEXTLINE(*-capturing-lambda-coroutines): the lambda outlives the awaited call.
     const auto keep_paused = [&](const MirrorOverview& overview) -> MirrorStep {
         CLI_CO_CHECK(co_await check_switch_partners(operation, back, overview));
-        const auto paused =
-            with_mirror_topics(operation, overview, [](MirrorState state) { return state != MirrorState::promoted; });
+        const auto paused = without_promoted(operation, overview);
         CLI_CO_TRY(awaited, co_await change_mirror_states(
                                 paused, overview, mirror_transition(MirrorState::mirroring, MirrorState::paused)));
         if (awaited.empty()) back.topics = paused.topics;

@@ -52,10 +52,13 @@ Task<Outcome<std::vector<NodeId>>> brokers_for_mirrors(Session& session) {
     co_return brokers;
 }
 
-protocol::DescribeMirrorsRequest mirrors_request(MirrorAction action, const std::string& mirror = {}) {
+protocol::DescribeMirrorsRequest mirrors_request(MirrorAction action, const std::string& mirror = {},
+                                                 const MirrorChanges& changes = {}) {
     protocol::DescribeMirrorsRequest request;
     request.action = static_cast<std::int8_t>(action);
     request.mirror = mirror;
+    for (const auto& [key, value] : changes)
+        if (value) request.settings.push_back({key, *value});
     return request;
 }
 
@@ -89,6 +92,11 @@ MirrorInfo mirror_info_of(const MirrorsResponse::MirrorReport& report) {
     info.taken_schema_ids = report.taken_schema_ids;
     for (const auto& group : report.active_groups) info.active_groups.push_back(group.str());
     return info;
+}
+
+Outcome<MirrorInfo> only_mirror_of(const MirrorsResponse& response) {
+    if (response.mirrors.empty()) return failed(FailureKind::other, "the broker has not reported on the mirror");
+    return mirror_info_of(response.mirrors.front());
 }
 
 SourceInfo source_info_of(const MirrorsResponse& response) {
@@ -224,9 +232,7 @@ Task<Outcome<MirrorOverview>> fetch_mirrors(Session& session) {
 
 Task<Outcome<SourceInfo>> check_mirror(Session& session, std::string mirror, MirrorChanges changes) {
     CLI_CO_TRY(brokers, co_await brokers_for_mirrors(session));
-    auto request = mirrors_request(MirrorAction::check, mirror);
-    for (const auto& [key, value] : changes)
-        if (value) request.settings.push_back({key, *value});
+    const auto request = mirrors_request(MirrorAction::check, mirror, changes);
     const std::vector<MirrorsAnswer> answers = co_await ask_all_about_mirrors(session, request, brokers);
     for (std::size_t i = 0; i < answers.size(); ++i) {
         if (!answers[i]) co_return std::unexpected(answers[i].error());
@@ -239,9 +245,7 @@ Task<Outcome<SourceInfo>> check_mirror(Session& session, std::string mirror, Mir
 }
 
 Task<Outcome<AttachmentPreview>> preview_attachment(Session& session, std::string mirror, MirrorChanges changes) {
-    auto request = mirrors_request(MirrorAction::preview, mirror);
-    for (const auto& [key, value] : changes)
-        if (value) request.settings.push_back({key, *value});
+    auto request = mirrors_request(MirrorAction::preview, mirror, changes);
     CLI_CO_TRY(answer, co_await ask_any_about_mirrors(session, std::move(request)));
     AttachmentPreview preview;
     for (const auto& each : answer->setting_changes)
@@ -268,17 +272,14 @@ Task<Outcome<SourceInfo>> fetch_source_ends(Session& session, std::string mirror
 
 Task<Outcome<MirrorInfo>> synchronize_mirror(Session& session, std::string mirror, MirrorAction action) {
     CLI_CO_TRY(answer, co_await ask_any_about_mirrors(session, mirrors_request(action, mirror)));
-    if (answer->mirrors.empty())
-        co_return failed(FailureKind::other, "the broker has not reported the result of synchronising the mirror");
-    co_return mirror_info_of(answer->mirrors.front());
+    co_return only_mirror_of(answer.message);
 }
 
 Task<Outcome<MirrorInfo>> synchronize_schemas(Session& session, std::string mirror, std::vector<std::string> topics) {
     auto request = mirrors_request(MirrorAction::synchronize, mirror);
     request.topics.assign(topics.begin(), topics.end());
     CLI_CO_TRY(answer, co_await ask_any_about_mirrors(session, std::move(request)));
-    if (answer->mirrors.empty()) co_return failed(FailureKind::other, "the broker has not reported on the schemas");
-    co_return mirror_info_of(answer->mirrors.front());
+    co_return only_mirror_of(answer.message);
 }
 
 Task<Outcome<RecordProgress>> compare_mirrored_records(Session& session, std::string mirror,
@@ -287,9 +288,8 @@ Task<Outcome<RecordProgress>> compare_mirrored_records(Session& session, std::st
     request.topics.assign(topics.begin(), topics.end());
     request.comparison = comparison;
     CLI_CO_TRY(answer, co_await ask_any_about_mirrors(session, std::move(request)));
-    if (answer->mirrors.empty()) co_return failed(FailureKind::other, "the broker has not reported the comparison");
-    co_return RecordProgress{answer->comparison, answer->compared_offsets,
-                             mirror_info_of(answer->mirrors.front()).problems};
+    CLI_CO_TRY(info, only_mirror_of(answer.message));
+    co_return RecordProgress{answer->comparison, answer->compared_offsets, std::move(info.problems)};
 }
 
 Task<Outcome<>> change_mirror(Session& session, std::string mirror, MirrorChanges changes, bool is_dry_run) {

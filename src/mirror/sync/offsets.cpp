@@ -1,6 +1,7 @@
 // The part of a round that copies the offsets of groups, and the start offsets of share groups.
 
 #include <algorithm>
+#include <ranges>
 #include <span>
 
 #include <moldau/client/offsets.h>
@@ -83,14 +84,12 @@ class OffsetRound {
         MOLDAU_CO_TRY(unlisted, co_await find_unlisted_groups(listed));
         for (const std::string& id : unlisted)
             if (!co_await check_unlisted_group(id)) break;
-        for (std::span<const client::ListedGroup> rest = listed; !rest.empty();) {
-            const auto part = rest.first(std::min(rest.size(), groups_at_once));
-            rest = rest.subspan(part.size());
+        for (const auto part : std::views::chunk(std::span<const client::ListedGroup>(listed), groups_at_once)) {
             std::vector<Task<Outcome<>>> tasks;
             for (const client::ListedGroup& group : part) tasks.push_back(synchronize(group));
             const std::vector<Outcome<>> outcomes = co_await runtime::all(round_.local.shard(), std::move(tasks));
-            for (std::size_t i = 0; i < part.size(); ++i)
-                if (!outcomes[i]) round_.report(round_problems::offsets, part[i].id, outcomes[i].error().message);
+            for (const auto& [group, outcome] : std::views::zip(part, outcomes))
+                if (!outcome) round_.report(round_problems::offsets, group.id, outcome.error().message);
         }
         for (const std::string& topic : incomplete_)
             round_.report(round_problems::incomplete, topic, "the offsets of its groups are not all copied yet");

@@ -87,7 +87,8 @@ Task<Outcome<SchemaCopier::Problems>> SchemaCopier::try_to_copy() {
         co_return settled_->problems;
 
     Content theirs{*position};
-    const Outcome<> read = co_await read_source(theirs);
+    MOLDAU_CO_TRY(reader, co_await sessions_.open_source(mirror_, settings_));
+    const Outcome<> read = co_await read_with(std::move(reader), theirs);
     if (!read && read.error().code == client::FailureKind::denied) co_return report_unreadable_source(own_position);
     MOLDAU_CO_CHECK(read);
     Content own{own_position};
@@ -119,11 +120,6 @@ Task<Outcome<SchemaCopier::Problems>> SchemaCopier::try_to_copy() {
     if (const auto added = std::ranges::count(merge.ids, MergedId::Fate::added, &MergedId::fate); added > 0)
         log::info("mirror {}: copied {}", mirror_, counted(added, "schema"));
     co_return problems;
-}
-
-Task<Outcome<>> SchemaCopier::read_source(Content& content) {
-    MOLDAU_CO_TRY(session, co_await sessions_.open_source(mirror_, settings_));
-    co_return co_await read_with(std::move(session), content);
 }
 
 Task<Outcome<>> SchemaCopier::read_with(SessionPtr session, Content& content) {

@@ -45,7 +45,6 @@ class SchemaCopier {
     };
 
     runtime::Task<Outcome<Problems>> try_to_copy();
-    runtime::Task<Outcome<>> read_source(Content& content);
     runtime::Task<Outcome<>> read_with(SessionPtr session, Content& content);
     /// Returns why no schema may be added to this cluster's `_schemas` now; an empty text if one may.
     runtime::Task<Outcome<std::string>> find_obstacle(registry::Position own);

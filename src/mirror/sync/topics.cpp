@@ -1,7 +1,7 @@
 // The part of a round that creates copies, and keeps their partitions, settings and leader epochs up to date.
 
 #include <algorithm>
-#include <span>
+#include <ranges>
 
 #include <fmt/ranges.h>
 
@@ -50,12 +50,6 @@ std::size_t replicas_of(const auto& topic) {
     for (const auto& [index, partition] : topic.partitions) fewest = std::min(fewest, partition.replicas.size());
     return fewest;
 }
-
-struct FewReplicas {
-    std::string topic;
-    std::size_t here;
-    std::size_t at_source;
-};
 
 /// A topic of the source, and the one of the same name here.
 struct Pair {
@@ -308,17 +302,15 @@ class TopicRound {
     void note_replicas(const std::string& name, std::size_t here) {
         const client::TopicInfo* source = round_.source.topic(name);
         if (source != nullptr && here < replicas_of(*source))
-            few_replicas_.push_back({name, here, replicas_of(*source)});
+            few_replicas_.push_back(fmt::format("'{}' with {} instead of {}", name, here, replicas_of(*source)));
     }
 
     void warn_of_few_replicas() {
         if (few_replicas_.empty()) return;
-        const FewReplicas& first = few_replicas_.front();
         round_.report(round_problems::replicas, "",
-                      fmt::format("{} fewer replicas than at the source, such as '{}' with {} instead of {}; see "
+                      fmt::format("{} fewer replicas than at the source, such as {}; see "
                                   "'moldau topic alter --replication-factor'",
-                                  counted(few_replicas_.size(), "topic has", "topics have"), first.topic, first.here,
-                                  first.at_source));
+                                  counted(few_replicas_.size(), "topic has", "topics have"), few_replicas_.front()));
     }
 
     /// Only a trial shows the controller's default. One of 0.6 gives a single replica if nothing is set.
@@ -370,7 +362,7 @@ class TopicRound {
     std::size_t new_partitions_ = 0;  ///< in the last of them
     std::vector<client::MirrorTopicChange> changes_;
     std::vector<std::pair<std::string, std::int32_t>> growths_;
-    std::vector<FewReplicas> few_replicas_;
+    std::vector<std::string> few_replicas_;
 };
 
 Outcome<SourceSettings> settings_in(const protocol::DescribeConfigsResponse::DescribeConfigsResult& result) {
@@ -395,9 +387,7 @@ Task<Outcome<std::map<std::string, Outcome<SourceSettings>>>> ask_settings(clien
     std::vector<std::string_view> keys;
     for (const metadata::ConfigDef& def : metadata::topic_configs()) keys.push_back(def.name);
     std::map<std::string, Outcome<SourceSettings>> settings;
-    for (std::span<const std::string> rest = topics; !rest.empty();) {
-        const auto part = rest.first(std::min(rest.size(), topics_per_request));
-        rest = rest.subspan(part.size());
+    for (const auto part : std::views::chunk(topics, topics_per_request)) {
         for (const std::string& name : part)
             settings[name] = client::failed(client::FailureKind::other, "the source does not describe its settings");
         const auto request =
