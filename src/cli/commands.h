@@ -47,6 +47,8 @@ struct Context {
         has_printed_after_failure = false;
         return exit_code_of(failure.code);
     }
+    /// Returns the code of a command, after reporting its failure if it has one.
+    ExitCode exit_code(const Outcome<ExitCode>& outcome) const { return outcome ? *outcome : report(outcome.error()); }
     /// Tells of what goes on by itself.
     std::function<void(const std::string&)> notices() const {
         return [this](const std::string& notice) { note("moldau: {}", notice); };
@@ -55,7 +57,8 @@ struct Context {
     bool is_kafka_tool() const { return output == OutputFormat::kafka; }
 };
 
-using CommandTask = runtime::Task<ExitCode>;
+/// The caller reports a failure that ends the command. A command that goes on after one reports it itself.
+using CommandTask = runtime::Task<Outcome<ExitCode>>;
 
 /// A sequence of numbers, or of ids, with commas between.
 template <class Range>

@@ -15,6 +15,7 @@
 #include "mirrors/commands.h"
 #include "moves/commands.h"
 #include "remote/commands.h"
+#include "report.h"
 #include "sandbox/commands.h"
 #include "schemas/commands.h"
 #include "security/commands.h"
@@ -48,8 +49,9 @@ CommandTask run_command(const Context& context, const RemoteCommand& asked) {
 
 namespace {
 
-CommandTask begin(const Context& context, const Command& command) {
-    return std::visit([&](const auto& asked) { return start_command(context, asked); }, command);
+runtime::Task<ExitCode> begin(const Context& context, const Command& command) {
+    CommandTask task = std::visit([&](const auto& asked) { return start_command(context, asked); }, command);
+    co_return context.exit_code(co_await std::move(task));
 }
 
 /// Nothing when the command needs brokers.
@@ -61,7 +63,7 @@ std::optional<ExitCode> execute_offline(const Command& command, Environment& env
     return std::visit(try_offline, command);
 }
 
-CommandTask execute_over_network(const Plan& plan, OnlineWorld& world, const ClientSecurity& security) {
+runtime::Task<ExitCode> execute_over_network(const Plan& plan, OnlineWorld& world, const ClientSecurity& security) {
     NetConnector connector(world.shard, world.transport, security.credentials(), flag_advice);
     if (!plan.connect.client_id.empty()) connector.set_client_id(plan.connect.client_id);
     co_return co_await execute_online(plan, world, connector, &security);
@@ -121,10 +123,7 @@ ExitCode execute(std::variant<Plan, Finished> parsed, Environment& environment, 
         return sandbox_control(environment, *asked, plan.connect);
     if (const auto code = execute_offline(plan.command, environment)) return *code;
     const Outcome<ClientSecurity> security = prepare(plan, environment);
-    if (!security) {
-        environment.terminal().write_error(fmt::format("moldau: {}\n", visible(security.error().message)));
-        return exit_code_of(security.error().code);
-    }
+    if (!security) return report_failure(environment, security.error());
     if (const auto* asked = std::get_if<SchemaCommand>(&plan.command))
         return schema_command(environment, plan.connect, *security, *asked);
     if (const auto* asked = std::get_if<RemoteCommand>(&plan.command)) {
@@ -144,7 +143,8 @@ ExitCode execute_kafka_tool(std::variant<Plan, Finished> parsed, Environment& en
 
 }  // namespace
 
-CommandTask execute_online(const Plan& plan, OnlineWorld& world, Connector& connector, const ClientSecurity* security) {
+runtime::Task<ExitCode> execute_online(const Plan& plan, OnlineWorld& world, Connector& connector,
+                                       const ClientSecurity* security) {
     Session session(world.shard, connector, {plan.connect.bootstrap, plan.connect.timeout, flag_advice});
     const Context context{session, world, plan.connect.output, security, &plan.connect};
     if (std::get_if<SecurityCheck>(std::get_if<SecurityCommand>(&plan.command)) != nullptr)

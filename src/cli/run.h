@@ -7,7 +7,7 @@ namespace moldau::cli {
 
 /// Opens a session and runs a command that talks to brokers. Requires: not a storage command. `plan`, `world` and
 /// `connector` outlive the task.
-CommandTask execute_online(const Plan& plan, OnlineWorld& world, Connector& connector,
-                           const ClientSecurity* security = nullptr);
+runtime::Task<ExitCode> execute_online(const Plan& plan, OnlineWorld& world, Connector& connector,
+                                       const ClientSecurity* security = nullptr);
 
 }  // namespace moldau::cli

@@ -41,13 +41,12 @@ std::string clients_table(const std::vector<ConnectedClient>& clients) {
 }  // namespace
 
 CommandTask run_command(const Context& context, const ClientList& /*asked*/) {
-    const Outcome<ConnectedClients> found = co_await fetch_clients(context.session);
-    if (!found) co_return context.report(found.error());
+    CLI_CO_TRY(found, co_await fetch_clients(context.session));
     Json json;
-    context.print(context.json() ? write_clients(json, found->clients).take() + "\n" : clients_table(found->clients));
-    for (const auto& [broker, failure] : found->failures)
+    context.print(context.json() ? write_clients(json, found.clients).take() + "\n" : clients_table(found.clients));
+    for (const auto& [broker, failure] : found.failures)
         context.note("moldau: the clients of broker {} are missing: {}", broker, failure.message);
-    co_return found->failures.empty() ? ExitCode::ok : ExitCode::failed;
+    co_return found.failures.empty() ? ExitCode::ok : ExitCode::failed;
 }
 
 }  // namespace moldau::cli

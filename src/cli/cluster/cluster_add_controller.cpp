@@ -20,13 +20,11 @@ CommandTask run_command(const Context& context, const AddController& asked) {
         request.listeners.push_back(
             {.name = Text::borrow(listener.listener), .host = Text::borrow(listener.host), .port = listener.port});
     if (!asked.dry_run) {
-        if (const Outcome<> connected = co_await connect_to_active_controller(context.session); !connected)
-            co_return context.report(connected.error());
-        const auto answer = co_await context.session.call(request);
-        if (!answer) co_return context.report(answer.error());
-        if ((*answer)->error_code != protocol::ErrorCode::none)
-            co_return context.report(failure_of((*answer)->error_code, fmt::format("controller {}", controller.node),
-                                                (*answer)->error_message));
+        CLI_CO_CHECK(co_await connect_to_active_controller(context.session));
+        CLI_CO_TRY(answer, co_await context.session.call(request));
+        if (answer->error_code != protocol::ErrorCode::none)
+            co_return context.report(
+                failure_of(answer->error_code, fmt::format("controller {}", controller.node), answer->error_message));
     }
     const std::string directory = controller.directory_id.to_string();
     if (context.json()) {

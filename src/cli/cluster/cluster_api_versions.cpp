@@ -43,8 +43,7 @@ void write_api_versions(Json& json, NodeId id, const ApiRanges& ranges) {
 
 CommandTask run_command(const Context& context, const ClusterApiVersions&) {
     Session& session = context.session;
-    if (Outcome<> known = co_await session.refresh(std::vector<std::string>()); !known)
-        co_return context.report(known.error());
+    CLI_CO_CHECK(co_await session.refresh(std::vector<std::string>()));
     const auto brokers = session.cluster().brokers;
     protocol::ApiVersionsRequest request;
     request.client_software_name = "moldau";

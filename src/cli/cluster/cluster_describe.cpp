@@ -89,10 +89,9 @@ std::string json_of(const RegisteredBrokers& brokers, const std::optional<Quorum
 }  // namespace
 
 CommandTask run_command(const Context& context, const ClusterDescribe&) {
-    const auto brokers = co_await fetch_brokers(context.session);
-    if (!brokers) co_return context.report(brokers.error());
+    CLI_CO_TRY(brokers, co_await fetch_brokers(context.session));
     const std::optional<Quorum> quorum = co_await fetch_quorum_or_note(context);
-    context.print(context.json() ? json_of(*brokers, quorum) : report_of(*brokers, quorum));
+    context.print(context.json() ? json_of(brokers, quorum) : report_of(brokers, quorum));
     co_return ExitCode::ok;
 }
 

@@ -7,12 +7,11 @@
 namespace moldau::cli {
 
 CommandTask run_command(const Context& context, const ClusterFeatures&) {
-    const auto features = co_await fetch_features(context.session);
-    if (!features) co_return context.report(features.error());
+    CLI_CO_TRY(features, co_await fetch_features(context.session));
     Table table({{"FEATURE"}, {"FINALIZED", Align::right}, {"SUPPORTED", Align::right}});
     Json json;
     json.begin_array();
-    for (const auto& [name, feature] : *features) {
+    for (const auto& [name, feature] : features) {
         table.add({name, std::to_string(feature.finalized), fmt::format("{}-{}", feature.min, feature.max)});
         json.begin_object()
             .field("name", name)

@@ -15,14 +15,12 @@ CommandTask run_command(const Context& context, const UpgradeFeatures& asked) {
         update.feature = protocol::Text::borrow(name);
         update.max_version_level = level;
     }
-    if (const Outcome<> connected = co_await connect_to_active_controller(context.session); !connected)
-        co_return context.report(connected.error());
-    const auto response = co_await context.session.call(request);
-    if (!response) co_return context.report(response.error());
-    if ((*response)->error_code != ErrorCode::none)
-        co_return context.report(failure_of((*response)->error_code, "the upgrade", (*response)->error_message));
+    CLI_CO_CHECK(co_await connect_to_active_controller(context.session));
+    CLI_CO_TRY(response, co_await context.session.call(request));
+    if (response->error_code != ErrorCode::none)
+        co_return context.report(failure_of(response->error_code, "the upgrade", response->error_message));
     // Versions 0 and 1 report each feature by itself.
-    for (const auto& result : (*response)->results)
+    for (const auto& result : response->results)
         if (result.error_code != ErrorCode::none)
             co_return context.report(failure_of(result.error_code, result.feature.str(), result.error_message));
 

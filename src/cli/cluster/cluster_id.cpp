@@ -5,8 +5,7 @@
 namespace moldau::cli {
 
 CommandTask run_command(const Context& context, const ClusterId&) {
-    if (Outcome<> known = co_await context.session.refresh(std::vector<std::string>()); !known)
-        co_return context.report(known.error());
+    CLI_CO_CHECK(co_await context.session.refresh(std::vector<std::string>()));
     const std::string& id = context.session.cluster().id;
     Json json;
     json.begin_object().field("cluster_id", id).end_object();

@@ -30,14 +30,13 @@ std::string report_of(const Quorum& quorum) {
 }  // namespace
 
 CommandTask run_command(const Context& context, const ClusterQuorum&) {
-    const auto quorum = co_await fetch_quorum(context.session);
-    if (!quorum) co_return context.report(quorum.error());
+    CLI_CO_TRY(quorum, co_await fetch_quorum(context.session));
     if (context.json()) {
         Json json;
-        write(json, *quorum);
+        write(json, quorum);
         context.print(json.take() + "\n");
     } else {
-        context.print(report_of(*quorum));
+        context.print(report_of(quorum));
     }
     co_return ExitCode::ok;
 }

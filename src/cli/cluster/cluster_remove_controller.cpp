@@ -35,23 +35,20 @@ runtime::Task<Outcome<>> unregister(Session& session, NodeId node) {
 CommandTask run_command(const Context& context, const RemoveController& asked) {
     std::optional<DirectoryId> directory = asked.directory_id;
     if (!directory) {
-        const auto found = co_await find_directory(context.session, asked.node);
-        if (!found) co_return context.report(found.error());
-        directory = *found;
+        CLI_CO_TRY(found, co_await find_directory(context.session, asked.node));
+        directory = found;
     }
     Outcome<> unregistered;
     if (!asked.dry_run) {
-        if (const Outcome<> connected = co_await connect_to_active_controller(context.session); !connected)
-            co_return context.report(connected.error());
+        CLI_CO_CHECK(co_await connect_to_active_controller(context.session));
         protocol::RemoveRaftVoterRequest request;
         request.cluster_id.reset();  // null: the cluster that is asked
         request.voter_id = asked.node;
         request.voter_directory_id = *directory;
-        const auto answer = co_await context.session.call(request);
-        if (!answer) co_return context.report(answer.error());
-        if ((*answer)->error_code != protocol::ErrorCode::none)
+        CLI_CO_TRY(answer, co_await context.session.call(request));
+        if (answer->error_code != protocol::ErrorCode::none)
             co_return context.report(
-                failure_of((*answer)->error_code, fmt::format("controller {}", asked.node), (*answer)->error_message));
+                failure_of(answer->error_code, fmt::format("controller {}", asked.node), answer->error_message));
         if (asked.unregisters) unregistered = co_await unregister(context.session, asked.node);
         if (!unregistered)
             context.note(

@@ -24,17 +24,14 @@ runtime::Task<Outcome<std::size_t>> count_replicas(Session& session, NodeId brok
 
 CommandTask run_command(const Context& context, const UnregisterBroker& asked) {
     // Only a broker is sure to know which brokers run.
-    if (const Outcome<> at_broker = require_broker(context.session); !at_broker)
-        co_return context.report(at_broker.error());
+    CLI_CO_CHECK(require_broker(context.session));
     // A running broker would be left out of the cluster until its next start.
-    const auto brokers = co_await fetch_brokers(context.session);
-    if (!brokers) co_return context.report(brokers.error());
-    const auto registered = brokers->by_id.find(asked.broker);
-    if (registered != brokers->by_id.end() && !registered->second.is_fenced)
+    CLI_CO_TRY(brokers, co_await fetch_brokers(context.session));
+    const auto registered = brokers.by_id.find(asked.broker);
+    if (registered != brokers.by_id.end() && !registered->second.is_fenced)
         co_return context.report(
             {FailureKind::other, fmt::format("broker {} is running; stop it first", asked.broker)});
-    if (const Outcome<> done = co_await unregister_broker(context.session, asked.broker); !done)
-        co_return context.report(done.error());
+    CLI_CO_CHECK(co_await unregister_broker(context.session, asked.broker));
     Json json;
     json.begin_object().field("broker", asked.broker.value()).field("unregistered", true).end_object();
     const std::string text = context.is_kafka_tool() ? fmt::format("Broker {} is no longer registered.\n", asked.broker)

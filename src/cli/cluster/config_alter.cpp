@@ -35,12 +35,9 @@ runtime::Task<void> check_dead_letter_topic(const Context& context, const std::s
 }  // namespace
 
 CommandTask run_command(const Context& context, const ConfigAlter& asked) {
-    const auto doubtful = co_await find_doubtful_keys(context.session, asked);
-    if (!doubtful) co_return context.report(doubtful.error());
-    const Outcome<> changed =
-        co_await change_configs(context.session, asked.entity, asked.add, asked.remove, asked.dry_run);
-    if (!changed) co_return context.report(changed.error());
-    for (const UnknownKey& key : *doubtful)
+    CLI_CO_TRY(doubtful, co_await find_doubtful_keys(context.session, asked));
+    CLI_CO_CHECK(co_await change_configs(context.session, asked.entity, asked.add, asked.remove, asked.dry_run));
+    for (const UnknownKey& key : doubtful)
         context.note("moldau: the brokers do not know the configuration '{}', but store it anyway{}", key.name,
                      suggested(key));
     for (const auto& [key, value] : asked.add)

@@ -25,8 +25,7 @@ void mark_read_only(std::vector<ConfigEntry>& configs) {
 }
 
 CommandTask describe_all_entities(const Context& context, ConfigDescribe asked) {
-    if (const Outcome<> known = co_await context.session.refresh(std::nullopt); !known)
-        co_return context.report(known.error());
+    CLI_CO_CHECK(co_await context.session.refresh(std::nullopt));
     std::vector<std::string> names;
     if (asked.entity.kind == ConfigEntity::Kind::topic) {
         for (const auto& [name, topic] : context.session.cluster().topics) names.push_back(name);
@@ -38,7 +37,8 @@ CommandTask describe_all_entities(const Context& context, ConfigDescribe asked) 
     ExitCode code = ExitCode::ok;
     for (const std::string& name : names) {
         asked.entity.name = name;
-        code = first_failure(code, co_await run_command(context, asked));
+        const Outcome<ExitCode> described = co_await run_command(context, asked);
+        code = first_failure(code, context.exit_code(described));
     }
     co_return code;
 }
@@ -50,34 +50,32 @@ CommandTask run_command(const Context& context, const ConfigDescribe& asked) {
     const bool of_broker = asked.entity.kind == ConfigEntity::Kind::broker;
     // All of a broker's: they show whose it is.
     const auto keys = of_broker ? std::vector<std::string>() : asked.keys;
-    auto configs = co_await fetch_configs(context.session, asked.entity, keys);
-    if (!configs) co_return context.report(configs.error());
-    if (of_broker) mark_read_only(*configs);
+    CLI_CO_TRY(configs, co_await fetch_configs(context.session, asked.entity, keys));
+    if (of_broker) mark_read_only(configs);
     for (const std::string& key : asked.keys) {
-        if (std::ranges::find(*configs, key, &ConfigEntry::name) != configs->end()) continue;
+        if (std::ranges::find(configs, key, &ConfigEntry::name) != configs.end()) continue;
         const auto* def = metadata::find_config(static_cast<metadata::ResourceType>(asked.entity.kind), key);
         if (def != nullptr && !def->is_described_unset()) {
-            configs->push_back(default_entry(*def));
+            configs.push_back(default_entry(*def));
             continue;
         }
-        const auto unknown = co_await find_unknown_keys(context.session, asked.entity, {key});
-        if (!unknown) co_return context.report(unknown.error());
+        CLI_CO_TRY(unknown, co_await find_unknown_keys(context.session, asked.entity, {key}));
         // The defaults of all brokers have not every key that there is.
-        const UnknownKey missing = unknown->empty() ? UnknownKey{key, std::nullopt} : unknown->front();
-        co_return context.report(no_such_key(asked.entity, missing).error());
+        const UnknownKey missing = unknown.empty() ? UnknownKey{key, std::nullopt} : unknown.front();
+        co_return no_such_key(asked.entity, missing);
     }
     if (!asked.keys.empty())
-        std::erase_if(*configs,
+        std::erase_if(configs,
                       [&](const ConfigEntry& config) { return std::ranges::count(asked.keys, config.name) == 0; });
     if (!asked.all && asked.keys.empty())
-        std::erase_if(*configs, [](const ConfigEntry& config) { return config.is_default; });
+        std::erase_if(configs, [](const ConfigEntry& config) { return config.is_default; });
 
     if (context.is_kafka_tool()) {
-        context.print(kafka_configs_text(asked, *configs));
+        context.print(kafka_configs_text(asked, configs));
         co_return ExitCode::ok;
     }
     FlatList list({{"KEY", "key"}, {"VALUE", "value"}, {"FROM", "source"}, {"READ ONLY", "read_only"}});
-    for (const ConfigEntry& config : *configs)
+    for (const ConfigEntry& config : configs)
         list.add({config.name, {config.value, shown(config)}, config.source, config.read_only});
     context.print(list.text(context.json()));
     co_return ExitCode::ok;

@@ -150,10 +150,9 @@ Task<Outcome<>> print_topic(Printer& printer, Consumer& consumer, const RecordSo
     co_return printed;
 }
 
-CommandTask consume_alone(const Context& context, const Consume& asked, Printer& printer) {
+Task<Outcome<>> consume_alone(const Context& context, const Consume& asked, Printer& printer) {
     std::list<TopicReading> readings;
-    if (const Outcome<> prepared = co_await prepare_readings(context, asked, readings); !prepared)
-        co_return context.report(prepared.error());
+    CLI_CO_CHECK(co_await prepare_readings(context, asked, readings));
     const std::function<void()> stop_all = [&readings] {
         for (TopicReading& each : readings) each.consumer->stop();
     };
@@ -163,7 +162,7 @@ CommandTask consume_alone(const Context& context, const Consume& asked, Printer&
     const std::vector<Outcome<>> results = co_await runtime::all(context.world.shard, std::move(tasks));
     on_end(context, printer, {});
     for (const Outcome<>& printed : results)
-        if (!printed && printed.error().code != FailureKind::none) co_return context.report(printed.error());
+        if (!printed && printed.error().code != FailureKind::none) co_return printed;
     const auto cut =
         std::ranges::find_if(readings, [](const TopicReading& each) { return each.early_end.has_value(); });
     if (cut != readings.end() && !printer.is_full())
@@ -171,34 +170,29 @@ CommandTask consume_alone(const Context& context, const Consume& asked, Printer&
             "moldau: --until stops reading a partition at its first record of that time or later. If timestamps are "
             "out of order, older records may follow; --exit-at-end --where 'timestamp < {}' finds them all",
             cut->early_end->value());
-    co_return ExitCode::ok;
+    co_return Outcome<>();
 }
 
 /// `Reader`: GroupReader or ShareReader.
 template <class Reader>
-CommandTask consume_in_group(const Context& context, const Consume& asked, Printer& printer) {
+Task<Outcome<>> consume_in_group(const Context& context, const Consume& asked, Printer& printer) {
     // A group can wait for a topic, but whoever misspelt one would wait for ever.
-    const auto partitions = co_await find_partitions(context.session, asked);
-    if (!partitions) co_return context.report(partitions.error());
+    CLI_CO_CHECK(co_await find_partitions(context.session, asked));
     Reader reader(context.session, asked, printer, context.notices());
     on_end(context, printer, [&reader] { reader.stop(); });
     const Outcome<> done = co_await reader.run();
     on_end(context, printer, {});
-    if (!done && done.error().code != FailureKind::none) co_return context.report(done.error());
-    co_return ExitCode::ok;
+    co_return done;
 }
 
 }  // namespace
 
 CommandTask run_command(const Context& context, const Consume& asked) {
     Result<RecordFormat> format = format_of(asked);
-    if (!format) co_return context.report({FailureKind::invalid, format.error().message});
+    if (!format) co_return failed(FailureKind::invalid, format.error().message);
     std::optional<SchemaDecoder> decoder;
-    if (asked.decode)
-        if (const Outcome<> checked = co_await check_registry_of_cluster(context); !checked)
-            co_return context.report(checked.error());
-    if (const Outcome<> opened = open_decoder(context, asked, decoder); !opened)
-        co_return context.report(opened.error());
+    if (asked.decode) CLI_CO_CHECK(co_await check_registry_of_cluster(context));
+    CLI_CO_CHECK(open_decoder(context, asked, decoder));
     Terminal& terminal = context.world.terminal;
     Progress progress(context.world.shard, terminal, "Read",
                       terminal.error_is_terminal() && !terminal.output_is_terminal());
@@ -206,7 +200,8 @@ CommandTask run_command(const Context& context, const Consume& asked) {
     auto* read = &consume_alone;
     if (!asked.group.empty()) read = &consume_in_group<GroupReader>;
     if (!asked.share_group.empty()) read = &consume_in_group<ShareReader>;
-    const ExitCode code = co_await read(context, asked, printer);
+    const Outcome<> done = co_await read(context, asked, printer);
+    const ExitCode code = done || done.error().code == FailureKind::none ? ExitCode::ok : context.report(done.error());
     progress.finish();
     if (context.is_kafka_tool()) context.note("Processed a total of {} messages", printer.count());
     co_return code;

@@ -127,12 +127,11 @@ CommandTask run_command(const Context& context, const Apply& asked) {
     declared::Declaration declaration = *asked.declaration;
     for (const std::string& note : declaration.notes) context.note("moldau: {}", note);
     const declared::PasswordCheck has_password = std::bind_front(can_log_in, std::cref(context));
-    const auto present = co_await declared::fetch_declared_sections(context.session, declaration.state, has_password);
-    if (!present) co_return context.report(present.error());
+    CLI_CO_TRY(present, co_await declared::fetch_declared_sections(context.session, declaration.state, has_password));
     co_await keep_privileged_users(context, declaration);
-    const std::string secrets = asked.password_file.empty() ? "" : generate_passwords(declaration.state, *present);
+    const std::string secrets = asked.password_file.empty() ? "" : generate_passwords(declaration.state, present);
     declared::DifferenceReport report(asked.prunes);
-    const declared::BrokerChanges changes = declared::find_broker_changes(declaration, *present, report);
+    const declared::BrokerChanges changes = declared::find_broker_changes(declaration, present, report);
 
     std::optional<RegistryClient> registry;
     std::optional<declared::SchemaDifference> schemas;
@@ -140,16 +139,12 @@ CommandTask run_command(const Context& context, const Apply& asked) {
         if (!has_registry(context))
             co_return context.report(
                 {FailureKind::invalid, fmt::format("the files have schemas; {}", registry_advice)});
-        if (const Outcome<> checked = co_await check_registry_of_cluster(context); !checked)
-            co_return context.report(checked.error());
-        Outcome<RegistryClient> connected = connect_to_registry(*context.connect, context.security);
-        if (!connected) co_return context.report(connected.error());
-        const Outcome<> compared =
-            schemas.emplace(registry.emplace(std::move(*connected)), declaration, report).compare();
-        if (!compared) co_return context.report(compared.error());
+        CLI_CO_CHECK(co_await check_registry_of_cluster(context));
+        CLI_CO_TRY(connected, connect_to_registry(*context.connect, context.security));
+        CLI_CO_CHECK(schemas.emplace(registry.emplace(std::move(connected)), declaration, report).compare());
     }
     std::vector<Failure> refusals = co_await find_refusals(context, report, changes, asked.executes);
-    if (refusals.empty()) refusals = co_await refuse_losses(context, asked, *present, changes);
+    if (refusals.empty()) refusals = co_await refuse_losses(context, asked, present, changes);
     if (!refusals.empty()) co_return report_refusals(context, refusals, "nothing was changed");
 
     for (const std::string& warning : pattern_warnings(changes.new_acls)) context.note("moldau: warning: {}", warning);
@@ -173,18 +168,17 @@ CommandTask run_command(const Context& context, const Apply& asked) {
 }
 
 CommandTask run_command(const Context& context, const Export& /*asked*/) {
-    Outcome<declared::ClusterState> state = co_await declared::fetch_whole_state(context.session);
-    if (!state) co_return context.report(state.error());
+    CLI_CO_TRY(state, co_await declared::fetch_whole_state(context.session));
     std::vector<std::string> notes;
-    for (const auto& [name, setting] : *state->config)
+    for (const auto& [name, setting] : *state.config)
         if (!setting.value)
             notes.push_back(fmt::format("{} is not exported, because the brokers hide its value", name));
     const auto is_mirrored = [](const auto& each) { return !each.second.mirror.empty(); };
-    if (const auto first = std::ranges::find_if(*state->topics, is_mirrored); first != state->topics->end())
+    if (const auto first = std::ranges::find_if(*state.topics, is_mirrored); first != state.topics->end())
         notes.push_back(
             fmt::format("{}, such as {}. A mirror decides the partitions and most settings of its topics. In a cluster "
                         "that lacks these topics, 'apply' creates them as ordinary topics, which a mirror cannot fill",
-                        counted(std::ranges::count_if(*state->topics, is_mirrored), "topic belongs to a mirror",
+                        counted(std::ranges::count_if(*state.topics, is_mirrored), "topic belongs to a mirror",
                                 "topics belong to a mirror"),
                         first->first));
     if (const Outcome<Users> users = co_await fetch_users(context.session, std::nullopt); users && !users->empty())
@@ -192,20 +186,18 @@ CommandTask run_command(const Context& context, const Export& /*asked*/) {
 
     Outcome<declared::SchemaStates> schemas = failed(FailureKind::unreachable, "");
     if (has_registry(context)) {
-        if (const Outcome<> checked = co_await check_registry_of_cluster(context); !checked)
-            co_return context.report(checked.error());
-        Outcome<RegistryClient> registry = connect_to_registry(*context.connect, context.security);
-        if (!registry) co_return context.report(registry.error());
-        schemas = declared::fetch_schema_states(*registry, notes);
+        CLI_CO_CHECK(co_await check_registry_of_cluster(context));
+        CLI_CO_TRY(registry, connect_to_registry(*context.connect, context.security));
+        schemas = declared::fetch_schema_states(registry, notes);
     }
     if (schemas)
-        state->schemas = std::move(*schemas);
+        state.schemas = std::move(*schemas);
     else if (is_registry_named(context) || schemas.error().code != FailureKind::unreachable)
         co_return context.report(schemas.error());
     else
         notes.push_back(fmt::format("schemas are not exported; {}", registry_advice));
 
-    context.print(declared::write_state(*state));
+    context.print(declared::write_state(state));
     for (const std::string& note : notes) context.note("moldau: {}", note);
     co_return ExitCode::ok;
 }

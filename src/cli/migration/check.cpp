@@ -93,9 +93,8 @@ Outcome<> check_node_files(Environment& environment, MigrateCheck& asked) {
 }
 
 CommandTask run_command(const Context& context, const MigrateCheck& asked) {
-    const Outcome<MigrationFacts> facts = co_await gather_facts(context);
-    if (!facts) co_return context.report(facts.error());
-    MigrationFindings findings = judge_migration(*facts);
+    CLI_CO_TRY(facts, co_await gather_facts(context));
+    MigrationFindings findings = judge_migration(facts);
     findings.obstacles.insert(findings.obstacles.end(), asked.obstacles.begin(), asked.obstacles.end());
     if (asked.configs.empty())
         findings.notes.emplace_back(

@@ -128,7 +128,7 @@ CommandTask run_command(const Context& context, const MigrateStatus& asked) {
         const bool is_last = shard.now() >= deadline;
         if (!nodes && is_last) co_return context.report(nodes.error());
         if (nodes && asked.node && !nodes->contains(*asked.node))
-            co_return context.report({FailureKind::not_found, fmt::format("there is no node {}", *asked.node)});
+            co_return failed(FailureKind::not_found, fmt::format("there is no node {}", *asked.node));
         if (nodes && (is_last || may_go_on(*nodes, asked.node))) {
             context.print(context.json() ? status_json(*nodes) : status_text(*nodes));
             co_return may_go_on(*nodes, asked.node) ? ExitCode::ok : ExitCode::failed;

@@ -86,10 +86,9 @@ CommandTask produce_plainly(const Context& context, const Produce& asked, std::v
                             RecordEncoder encoder) {
     AccumulatorOptions batches = batches_of(asked);
     if (asked.idempotent) {
-        const Outcome<ProducerIdentity> taken =
-            co_await take_producer_id(context.session, "a producer id (not needed with --no-idempotent)");
-        if (!taken) co_return context.report(taken.error());
-        batches.producer = *taken;
+        CLI_CO_TRY(taken,
+                   co_await take_producer_id(context.session, "a producer id (not needed with --no-idempotent)"));
+        batches.producer = taken;
     }
     // An interrupt ends the input; the whole lines that were read are delivered.
     Terminal& terminal = context.world.terminal;
@@ -105,8 +104,7 @@ CommandTask produce_plainly(const Context& context, const Produce& asked, std::v
     co_await producer.finish();
     progress.finish();
     if (asked.acks == 0) {
-        const Outcome<> settled = co_await context.session.settle();
-        if (!settled) co_return context.report(settled.error());
+        CLI_CO_CHECK(co_await context.session.settle());
     }
     co_return report_end(context, producer, pump);
 }
@@ -138,7 +136,7 @@ CommandTask produce_in_transactions(const Context& context, const Produce& asked
     const TransactionOptions& options = *asked.transactions;
     TransactionalId id(context.session, id_of(options, context.world.shard.random()), options.timeout,
                        context.notices());
-    if (const Outcome<> begun = co_await id.begin(); !begun) co_return context.report(begun.error());
+    CLI_CO_CHECK(co_await id.begin());
 
     Terminal& terminal = context.world.terminal;
     const auto tell_of_interrupt = interrupt_notice(terminal, "the open transaction will be aborted");
@@ -183,11 +181,8 @@ CommandTask produce_in_transactions(const Context& context, const Produce& asked
 }  // namespace
 
 CommandTask run_command(const Context& context, const Produce& asked) {
-    if (asked.key_schema || asked.value_schema)
-        if (const Outcome<> checked = co_await check_registry_of_cluster(context); !checked)
-            co_return context.report(checked.error());
-    auto partitions = co_await find_partitions(context.session, asked);
-    if (!partitions) co_return context.report(partitions.error());
+    if (asked.key_schema || asked.value_schema) CLI_CO_CHECK(co_await check_registry_of_cluster(context));
+    CLI_CO_TRY(partitions, co_await find_partitions(context.session, asked));
     Outcome<RecordEncoder> encoder;
     if (asked.key_schema || asked.value_schema)
         encoder = co_await runtime::run_blocking(context.world.disk, context.world.shard, [&] {
@@ -195,7 +190,7 @@ CommandTask run_command(const Context& context, const Produce& asked) {
         });
     if (!encoder) co_return context.report(encoder.error());
     auto* send = asked.transactions ? &produce_in_transactions : &produce_plainly;
-    co_return co_await send(context, asked, std::move(*partitions), std::move(*encoder));
+    co_return co_await send(context, asked, std::move(partitions), std::move(*encoder));
 }
 
 }  // namespace moldau::cli

@@ -226,8 +226,8 @@ class Settler {
     bool is_outdated_ = false;
 };
 
-CommandTask settle_online(const Settling& settling, OnlineWorld& world, const ClientSecurity& security,
-                          Environment& environment) {
+runtime::Task<ExitCode> settle_online(const Settling& settling, OnlineWorld& world, const ClientSecurity& security,
+                                      Environment& environment) {
     NetConnector connector(world.shard, world.transport, security.credentials());
     Settler settler(settling, world, connector);
     const Outcome<> settled = co_await settler.run();

@@ -51,8 +51,7 @@ runtime::Task<std::vector<std::string>> fetch_super_users(Session& session) {
 }
 
 CommandTask run_command(const Context& context, const AclList& asked) {
-    const auto acls = co_await fetch_acls(context.session, asked.filters);
-    if (!acls) co_return context.report(acls.error());
+    CLI_CO_TRY(acls, co_await fetch_acls(context.session, asked.filters));
     FlatList list({{"RESOURCE", "resource"},
                    {"NAME", "name"},
                    {"PATTERN", "pattern"},
@@ -60,7 +59,7 @@ CommandTask run_command(const Context& context, const AclList& asked) {
                    {"HOST", "host"},
                    {"OPERATION", "operation"},
                    {"PERMISSION", "permission"}});
-    for (const Acl& acl : *acls) {
+    for (const Acl& acl : acls) {
         const char* pattern = acl.pattern == AclPattern::prefixed ? "prefixed" : "literal";
         const char* permission = acl.permission == AclPermission::allow ? "Allow" : "Deny";
         list.add(
@@ -96,21 +95,19 @@ CommandTask run_command(const Context& context, const AclClear& asked) {
 }
 
 CommandTask run_command(const Context& context, const AclExplain& asked) {
-    const auto acls = co_await fetch_acls(context.session, std::vector<AclFilter>(1));
-    if (!acls) co_return context.report(acls.error());
+    CLI_CO_TRY(acls, co_await fetch_acls(context.session, std::vector<AclFilter>(1)));
     metadata::AclIndex index;
-    for (const Acl& acl : *acls) index.add(Uuid(), acl);
+    for (const Acl& acl : acls) index.add(Uuid(), acl);
     const auto known = co_await fetch_authorizer_settings(context.session);
     if (!known)
         context.note(
             "moldau: the broker does not report super.users and allow.everyone.if.no.acl.found, so they may allow more "
             "than is shown here");
     const AuthorizerSettings settings = known.value_or(AuthorizerSettings());
-    if (asked.accesses.front().host == "*" &&
-        std::ranges::any_of(*acls, [](const Acl& acl) { return acl.host != "*"; }))
+    if (asked.accesses.front().host == "*" && std::ranges::any_of(acls, [](const Acl& acl) { return acl.host != "*"; }))
         context.note("moldau: ACLs for specific hosts are considered only with --host ADDRESS");
     const auto is_of_group = [](const Acl& acl) { return acl.principal.starts_with("Group:"); };
-    if (asked.groups.empty() && !is_of_group(asked.accesses.front()) && std::ranges::any_of(*acls, is_of_group))
+    if (asked.groups.empty() && !is_of_group(asked.accesses.front()) && std::ranges::any_of(acls, is_of_group))
         context.note("moldau: ACLs for the groups in a token are considered only with --member-of NAME");
 
     ExitCode code = ExitCode::ok;

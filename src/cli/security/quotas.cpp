@@ -7,12 +7,11 @@
 namespace moldau::cli {
 
 CommandTask run_command(const Context& context, const QuotaList& asked) {
-    const auto quotas = co_await fetch_quotas(context.session, asked.entity);
-    if (!quotas) co_return context.report(quotas.error());
+    CLI_CO_TRY(quotas, co_await fetch_quotas(context.session, asked.entity));
     Table table({{"USER"}, {"CLIENT"}, {"IP"}, {"QUOTA"}, {"VALUE", Align::right}});
     Json json;
     json.begin_array();
-    for (const auto& [entity, values] : *quotas) {
+    for (const auto& [entity, values] : quotas) {
         const auto cell = [&entity](const char* type) {
             return entity.contains(type) ? entity.at(type).value_or("(default)") : "-";
         };
@@ -43,14 +42,12 @@ runtime::Task<Outcome<>> change_quotas(Session& session, QuotaChange change) {
 CommandTask run_command(const Context& context, const QuotaChange& asked) {
     auto values = asked.values;
     if (values.empty()) {
-        auto quotas = co_await fetch_quotas(context.session, asked.entity);
-        if (!quotas) co_return context.report(quotas.error());
-        for (const auto& [key, value] : (*quotas)[asked.entity]) values[key] = std::nullopt;
+        CLI_CO_TRY(quotas, co_await fetch_quotas(context.session, asked.entity));
+        for (const auto& [key, value] : quotas[asked.entity]) values[key] = std::nullopt;
         if (values.empty())
             co_return context.report({FailureKind::not_found, "there is no such quota; 'moldau quota list' shows all"});
     }
-    if (const Outcome<> changed = co_await change_quotas(context.session, {asked.entity, values}); !changed)
-        co_return context.report(changed.error());
+    CLI_CO_CHECK(co_await change_quotas(context.session, {asked.entity, values}));
     for (const auto& [key, value] : values)
         context.print(value ? fmt::format("Set {} to {}.\n", key, *value) : fmt::format("Removed {}.\n", key));
     co_return ExitCode::ok;

@@ -69,14 +69,13 @@ runtime::Task<Outcome<>> expire_token(Session& session, const DelegationToken& t
 }  // namespace
 
 CommandTask run_command(const Context& context, const TokenList& asked) {
-    const auto tokens = co_await fetch_tokens(context.session, asked.owner);
-    if (!tokens) co_return context.report(tokens.error());
+    CLI_CO_TRY(tokens, co_await fetch_tokens(context.session, asked.owner));
     FlatList list({{"TOKEN", "token"},
                    {"OWNER", "owner"},
                    {"REQUESTER", "requester"},
                    {"EXPIRES", "expiry_timestamp"},
                    {"RENEWABLE-UNTIL", "max_timestamp"}});
-    for (const DelegationToken& token : *tokens)
+    for (const DelegationToken& token : tokens)
         list.add({token.id,
                   token.owner,
                   token.requester,
@@ -87,17 +86,16 @@ CommandTask run_command(const Context& context, const TokenList& asked) {
 }
 
 CommandTask run_command(const Context& context, const TokenExpire& asked) {
-    const auto tokens = co_await fetch_tokens(context.session, asked.owner);
-    if (!tokens) co_return context.report(tokens.error());
+    CLI_CO_TRY(tokens, co_await fetch_tokens(context.session, asked.owner));
     const auto report_missing = [&context](const std::string& which) {
         return context.report({FailureKind::not_found,
                                fmt::format("there is no token {}, or you lack DescribeTokens on its owner", which)});
     };
-    if (asked.ids.empty() && tokens->empty()) co_return report_missing("of " + asked.owner);
+    if (asked.ids.empty() && tokens.empty()) co_return report_missing("of " + asked.owner);
     ExitCode code = ExitCode::ok;
     for (const std::string& id : asked.ids)
-        if (std::ranges::count(*tokens, id, &DelegationToken::id) == 0) code = report_missing(id);
-    for (const DelegationToken& token : *tokens) {
+        if (std::ranges::count(tokens, id, &DelegationToken::id) == 0) code = report_missing(id);
+    for (const DelegationToken& token : tokens) {
         if (!asked.ids.empty() && std::ranges::count(asked.ids, token.id) == 0) continue;
         if (const Outcome<> expired = co_await expire_token(context.session, token); expired) {
             context.print(visible(fmt::format("Expired token {} of {}.\n", token.id, token.owner)));

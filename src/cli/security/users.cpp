@@ -37,10 +37,9 @@ bool is_file_of(const std::string& path, const std::string& user) {
 }  // namespace
 
 CommandTask run_command(const Context& context, const UserList& /*asked*/) {
-    const auto users = co_await fetch_users(context.session, std::nullopt);
-    if (!users) co_return context.report(users.error());
+    CLI_CO_TRY(users, co_await fetch_users(context.session, std::nullopt));
     FlatList list({{"USER", "user"}, {"MECHANISM", "mechanism"}, {"ITERATIONS", "iterations", Align::right}});
-    for (const auto& [name, credentials] : *users) {
+    for (const auto& [name, credentials] : users) {
         for (const auto& [mechanism, iterations] : credentials) list.add({name, name_of(mechanism), iterations});
     }
     context.print(list.text(context.json()));
@@ -48,13 +47,12 @@ CommandTask run_command(const Context& context, const UserList& /*asked*/) {
 }
 
 CommandTask run_command(const Context& context, const UserSet& asked) {
-    auto users = co_await fetch_users(context.session, asked.name);
-    if (!users) co_return context.report(users.error());
-    if (asked.must_be_new && users->contains(asked.name))
+    CLI_CO_TRY(users, co_await fetch_users(context.session, asked.name));
+    if (asked.must_be_new && users.contains(asked.name))
         co_return context.report(
             {FailureKind::exists,
              fmt::format("user '{}' exists; 'moldau user alter' changes the password", asked.name)});
-    if (!asked.must_be_new && !users->contains(asked.name)) co_return context.report(no_such_user(asked.name));
+    if (!asked.must_be_new && !users.contains(asked.name)) co_return context.report(no_such_user(asked.name));
     if (!asked.client_file.empty()) {
         if (context.world.disk.exists(asked.client_file).value_or(false) &&
             (asked.must_be_new || !is_file_of(asked.client_file, asked.name)))
@@ -65,9 +63,7 @@ CommandTask run_command(const Context& context, const UserSet& asked) {
             co_return context.report(failure_of(written.error()));
     }
     const Password password{asked.password, asked.mechanisms, asked.iterations};
-    if (const Outcome<> changed = co_await set_password(context.session, asked.name, password, (*users)[asked.name]);
-        !changed)
-        co_return context.report(changed.error());
+    CLI_CO_CHECK(co_await set_password(context.session, asked.name, password, users[asked.name]));
     context.print(
         visible(fmt::format("{} user '{}'{}.\n", asked.must_be_new ? "Created" : "Changed the password of", asked.name,
                             asked.client_file.empty() ? "" : "; its settings are in " + asked.client_file)));
@@ -75,8 +71,7 @@ CommandTask run_command(const Context& context, const UserSet& asked) {
 }
 
 CommandTask run_command(const Context& context, const UserDelete& asked) {
-    if (const Outcome<> removed = co_await delete_user(context.session, asked.name); !removed)
-        co_return context.report(removed.error());
+    CLI_CO_CHECK(co_await delete_user(context.session, asked.name));
     context.print(visible(fmt::format(
         "Deleted user '{0}'. ACLs for this name stay; 'moldau acl revoke {0} --all' removes them.\n", asked.name)));
     co_return ExitCode::ok;

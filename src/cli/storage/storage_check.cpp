@@ -4,6 +4,7 @@
 
 #include <moldau/base/log.h>
 
+#include "report.h"
 #include "storage/readiness.h"
 #include "storage/storage.h"
 
@@ -37,10 +38,7 @@ std::string report_of(const Readiness& readiness, const std::string& config) {
 
 ExitCode run_command(Environment& environment, const StorageCheck& asked) {
     const Outcome<NodeProperties> node = load_node_properties(environment, asked.config);
-    if (!node) {
-        environment.terminal().write_error(fmt::format("moldau: {}\n", node.error().message));
-        return exit_code_of(node.error().code);
-    }
+    if (!node) return report_failure(environment, node.error());
     // Recovery logs its changes, which this command does not make.
     log::set_sink(
         [](log::Level, std::string_view line) { fmt::print(stderr, "moldau: a start would log: {}\n", line); },

@@ -3,6 +3,7 @@
 #include <moldau/posix/private_files.h>
 #include <moldau/raft/format.h>
 
+#include "report.h"
 #include "security/commands.h"
 #include "storage/format_levels.h"
 #include "storage/initial_voters.h"
@@ -209,9 +210,7 @@ Outcome<> format(Environment& environment, const StorageFormat& asked) {
 
 ExitCode run_command(Environment& environment, const StorageFormat& asked) {
     const Outcome<> formatted = format(environment, asked);
-    if (formatted) return ExitCode::ok;
-    environment.terminal().write_error(fmt::format("moldau: {}\n", formatted.error().message));
-    return exit_code_of(formatted.error().code);
+    return formatted ? ExitCode::ok : report_failure(environment, formatted.error());
 }
 
 }  // namespace moldau::cli

@@ -39,7 +39,9 @@ runtime::Task<Outcome<>> replace_rule(Session& session, const RuleCommand& asked
     return change_configs(session, {ConfigEntity::Kind::broker, ""}, added, removed, asked.is_dry_run);
 }
 
-runtime::Task<Outcome<ExitCode>> run_rule_command(const Context& context, const RuleCommand& asked) {
+}  // namespace
+
+CommandTask run_command(const Context& context, const RuleCommand& asked) {
     using Verb = RuleCommand::Verb;
     CLI_CO_TRY(rules, co_await fetch_rules(context.session));
     if (asked.verb == Verb::list) {
@@ -78,13 +80,6 @@ runtime::Task<Outcome<ExitCode>> run_rule_command(const Context& context, const 
     std::erase_if(broken, [&asked](const BrokenRule& each) { return each.rule != asked.name; });
     print_broken_rules(context, broken);
     co_return ExitCode::ok;
-}
-
-}  // namespace
-
-CommandTask run_command(const Context& context, const RuleCommand& asked) {
-    const Outcome<ExitCode> code = co_await run_rule_command(context, asked);
-    co_return code ? *code : context.report(code.error());
 }
 
 }  // namespace moldau::cli

@@ -100,12 +100,11 @@ runtime::Task<Outcome<>> list_all_tables(const Context& context) {
 }  // namespace
 
 CommandTask run_command(const Context& context, const TableCommand& asked) {
-    Outcome<> done;
     if (asked.topic)
-        done = co_await describe_table(context, *asked.topic, asked);
+        CLI_CO_CHECK(co_await describe_table(context, *asked.topic, asked));
     else
-        done = co_await list_all_tables(context);
-    co_return done ? ExitCode::ok : context.report(done.error());
+        CLI_CO_CHECK(co_await list_all_tables(context));
+    co_return ExitCode::ok;
 }
 
 }  // namespace moldau::cli

@@ -12,14 +12,13 @@ CommandTask run_command(const Context& context, const TopicCreate& asked) {
     std::vector<NewTopic> topics;
     for (const std::string& name : asked.names)
         topics.push_back({name, asked.partitions, asked.replication_factor, asked.configs, asked.assignment});
-    const auto results = co_await create_topics(context.session, std::move(topics), {.dry_run = asked.dry_run});
-    if (!results) co_return context.report(results.error());
+    CLI_CO_TRY(results, co_await create_topics(context.session, std::move(topics), {.dry_run = asked.dry_run}));
 
     ExitCode code = ExitCode::ok;
     Json json;
     json.begin_array();
     std::vector<std::string> created;
-    for (const TopicResult& topic : *results) {
+    for (const TopicResult& topic : results) {
         const bool existed = topic.error == ErrorCode::topic_already_exists && asked.if_not_exists;
         if (!topic.is_done() && !existed) {
             code = first_failure(code, context.report(topic.failure(flag_advice)));

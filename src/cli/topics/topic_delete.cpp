@@ -36,12 +36,10 @@ CommandTask rehearse_deletion(const Context& context, const TopicDelete& asked, 
     Json json;
     json.begin_array();
     std::map<std::string, Failure> refused = co_await find_protected(context.session, names);
-    if (const Outcome<> known = co_await context.session.refresh(names); !known)
-        co_return context.report(known.error());
+    CLI_CO_CHECK(co_await context.session.refresh(names));
     if (context.connect->client_id != metadata::accept_loss_client_id) {
-        auto tables = co_await client::fetch_tables_of(context.session, {names.begin(), names.end()}, false);
-        if (!tables) co_return context.report(tables.error());
-        auto stuck = co_await client::flush_each_table(context.session, std::move(*tables), std::nullopt);
+        CLI_CO_TRY(tables, co_await client::fetch_tables_of(context.session, {names.begin(), names.end()}, false));
+        auto stuck = co_await client::flush_each_table(context.session, std::move(tables), std::nullopt);
         for (auto& [name, failure] : stuck) failure.message += ". Let it catch up, or add --accept-loss";
         refused.merge(stuck);
     }
@@ -66,20 +64,18 @@ CommandTask rehearse_deletion(const Context& context, const TopicDelete& asked, 
 }  // namespace
 
 CommandTask run_command(const Context& context, const TopicDelete& asked) {
-    const auto names = co_await find_doomed_topics(context, asked);
-    if (names && names->empty()) {
+    CLI_CO_TRY(names, co_await find_doomed_topics(context, asked));
+    if (names.empty()) {
         if (context.json()) context.print("[]\n");
         co_return ExitCode::ok;
     }
-    if (!names) co_return context.report(names.error());
-    if (asked.dry_run) co_return co_await rehearse_deletion(context, asked, *names);
-    const auto results = co_await delete_topics(context.session, *names);
-    if (!results) co_return context.report(results.error());
+    if (asked.dry_run) co_return co_await rehearse_deletion(context, asked, names);
+    CLI_CO_TRY(results, co_await delete_topics(context.session, names));
 
     ExitCode code = ExitCode::ok;
     Json json;
     json.begin_array();
-    for (const TopicResult& topic : *results) {
+    for (const TopicResult& topic : results) {
         const std::string_view name = topic.name;
         const bool missing = topic.error == ErrorCode::unknown_topic_or_partition && asked.if_exists;
         if (!topic.is_done() && !missing) {

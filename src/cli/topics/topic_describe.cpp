@@ -142,8 +142,7 @@ CommandTask run_command(const Context& context, const TopicDescribe& asked) {
     if (!names && asked.if_exists && names.error().code == FailureKind::not_found) co_return ExitCode::ok;
     if (!names) co_return context.report(names.error());
     const auto wanted = asked.names.empty() ? std::nullopt : std::optional(*names);
-    const Outcome<> known = co_await context.session.refresh(wanted);
-    if (!known) co_return context.report(known.error());
+    CLI_CO_CHECK(co_await context.session.refresh(wanted));
     const std::set<std::string> chosen(names->begin(), names->end());
 
     ExitCode code = ExitCode::ok;
@@ -157,10 +156,9 @@ CommandTask run_command(const Context& context, const TopicDescribe& asked) {
             code = first_failure(code, context.report(failure_of(topic.error, fmt::format("topic '{}'", name))));
         }
     }
-    const auto targets = co_await fetch_replication_targets(context.session, described);
-    if (!targets) co_return context.report(targets.error());
+    CLI_CO_TRY(targets, co_await fetch_replication_targets(context.session, described));
 
-    Output output(context, *targets, asked.only);
+    Output output(context, targets, asked.only);
     for (const std::string& name : described) {
         std::vector<ConfigEntry> configs;
         if (!asked.only.any()) {

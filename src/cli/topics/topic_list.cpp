@@ -8,11 +8,9 @@
 namespace moldau::cli {
 
 CommandTask run_command(const Context& context, const TopicList& asked) {
-    if (Outcome<> known = co_await context.session.refresh(std::nullopt); !known)
-        co_return context.report(known.error());
-    const auto names = co_await find_topics(context.session, asked.names, InternalTopics::included);
-    if (!names) co_return context.report(names.error());
-    const std::set<std::string> chosen(names->begin(), names->end());
+    CLI_CO_CHECK(co_await context.session.refresh(std::nullopt));
+    CLI_CO_TRY(names, co_await find_topics(context.session, asked.names, InternalTopics::included));
+    const std::set<std::string> chosen(names.begin(), names.end());
     ExitCode code = ExitCode::ok;
     for (const std::string& name : chosen)
         if (context.session.topic(name) == nullptr && !context.is_kafka_tool())

@@ -47,11 +47,10 @@ Task<Outcome<TopicPartitionSet>> partitions_to_show(const Context& context, cons
 }  // namespace
 
 CommandTask run_command(const Context& context, const TopicOffsets& asked) {
-    auto partitions = co_await partitions_to_show(context, asked);
-    if (!partitions) co_return context.report(partitions.error());
+    CLI_CO_TRY(partitions, co_await partitions_to_show(context, asked));
     ExitCode code = ExitCode::ok;
     // The others are shown all the same.
-    std::erase_if(*partitions, [&](const TopicPartition& partition) {
+    std::erase_if(partitions, [&](const TopicPartition& partition) {
         if (context.session.leader_of(partition.topic, partition.partition) != no_node) return false;
         code = first_failure(code, context.report({FailureKind::other, to_text(partition) + " has no leader"}));
         return true;
@@ -63,14 +62,13 @@ CommandTask run_command(const Context& context, const TopicOffsets& asked) {
     std::vector<PartitionOffsets> offsets;
     std::vector<FlatList::Field> fields{{"TOPIC", "topic"}, {"PARTITION", "partition", Align::right}};
     for (const auto& column : columns) {
-        auto found = co_await log_offsets(context.session, *partitions, column.time, outage);
-        if (!found) co_return context.report(found.error());
-        offsets.push_back(std::move(*found));
+        CLI_CO_TRY(found, co_await log_offsets(context.session, partitions, column.time, outage));
+        offsets.push_back(std::move(found));
         fields.push_back({column.title, std::string(column.key), Align::right});
     }
 
     FlatList list(std::move(fields));
-    for (const TopicPartition& partition : *partitions) {
+    for (const TopicPartition& partition : partitions) {
         std::vector<FlatList::Cell> cells{partition.topic, partition.partition};
         for (PartitionOffsets& column : offsets) cells.emplace_back(value_of(column[partition]));
         list.add(cells);

@@ -164,21 +164,19 @@ std::string json_of(const Replicas& replicas, const RemoteOverview& remote) {
 
 CommandTask run_command(const Context& context, const TopicSizes& asked) {
     const InternalTopics internal = asked.exclude_internal ? InternalTopics::excluded : InternalTopics::included;
-    const auto partitions = co_await find_partitions(context.session, asked.filters, internal);
-    if (!partitions) co_return context.report(partitions.error());
-    const auto brokers = brokers_to_ask(context.session, asked);
-    if (!brokers) co_return context.report(brokers.error());
+    CLI_CO_TRY(partitions, co_await find_partitions(context.session, asked.filters, internal));
+    CLI_CO_TRY(brokers, brokers_to_ask(context.session, asked));
     ExitCode code = ExitCode::ok;
     Replicas replicas;
-    for (const NodeId broker : *brokers) {
-        const auto done = co_await ask(context, broker, asked, *partitions, replicas);
-        code = first_failure(code, done ? *done : context.report(done.error()));
+    for (const NodeId broker : brokers) {
+        const auto done = co_await ask(context, broker, asked, partitions, replicas);
+        code = first_failure(code, context.exit_code(done));
     }
     const auto is_unknown = [&replicas](const TopicPartition& each) { return !replicas.contains(each); };
-    if (const auto unknown = std::ranges::count_if(*partitions, is_unknown); unknown > 0 && asked.brokers.empty())
+    if (const auto unknown = std::ranges::count_if(partitions, is_unknown); unknown > 0 && asked.brokers.empty())
         context.note("moldau: the sizes do not include {}, because no broker with a replica has reported",
                      counted(unknown, "partition"));
-    if (partitions->empty()) context.note("moldau: there are no topics");
+    if (partitions.empty()) context.note("moldau: there are no topics");
     const RemoteOverview remote = co_await fetch_remote_logs(context.session);
     if (context.json() || !replicas.empty())
         context.print(context.json() ? json_of(replicas, remote) : tables_of(replicas, remote));

@@ -123,24 +123,23 @@ void print_steps(const Context& context, const std::vector<TrimStep>& steps, boo
 CommandTask run_command(const Context& context, const TopicTrim& asked) {
     Outage outage(context.world.shard);
     outage.on_notice(context.notices());
-    auto steps = co_await find_steps(context, asked, outage);
-    if (!steps) co_return context.report(steps.error());
-    ExitCode code = refuse_out_of_range(context, *steps);
+    CLI_CO_TRY(steps, co_await find_steps(context, asked, outage));
+    ExitCode code = refuse_out_of_range(context, steps);
     std::set<std::string> topics;
-    for (const TrimStep& step : *steps)
+    for (const TrimStep& step : steps)
         if (!asked.execute) topics.insert(step.partition.topic);
     const auto refused = co_await find_protected(context.session, {topics.begin(), topics.end()});
     for (const auto& [topic, failure] : refused) code = first_failure(code, context.report(failure));
-    std::erase_if(*steps, [&refused](const TrimStep& step) { return refused.contains(step.partition.topic); });
+    std::erase_if(steps, [&refused](const TrimStep& step) { return refused.contains(step.partition.topic); });
     PartitionOffsets new_starts;
-    for (const TrimStep& step : *steps)
+    for (const TrimStep& step : steps)
         if (step.records() > 0) new_starts[step.partition] = step.new_start;
     if (asked.execute) {
         const auto failures = co_await delete_records(context.session, std::move(new_starts), outage);
         for (const auto& [partition, failure] : failures) code = first_failure(code, context.report(failure));
-        std::erase_if(*steps, [&failures](const TrimStep& step) { return failures.contains(step.partition); });
+        std::erase_if(steps, [&failures](const TrimStep& step) { return failures.contains(step.partition); });
     }
-    print_steps(context, *steps, asked.execute);
+    print_steps(context, steps, asked.execute);
     co_return code;
 }
 

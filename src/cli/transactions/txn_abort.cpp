@@ -79,32 +79,28 @@ Task<Outcome<>> abort_and_check(Session& session, TopicPartition partition, Mark
 
 CommandTask run_command(const Context& context, const TransactionAbort& asked) {
     const PartitionFilter filter{asked.topic, {{asked.partition, std::int64_t{asked.partition} + 1}}};
-    const auto partitions = co_await find_partitions(context.session, {filter}, InternalTopics::included);
-    if (!partitions) co_return context.report(partitions.error());
+    CLI_CO_CHECK(co_await find_partitions(context.session, {filter}, InternalTopics::included));
     Outage outage(context.world.shard);
     outage.on_notice(context.notices());
-    const auto owner = co_await owner_of(context.session, asked, outage);
-    if (!owner) co_return context.report(owner.error());
+    CLI_CO_TRY(owner, co_await owner_of(context.session, asked, outage));
     const TopicPartition partition{asked.topic, asked.partition};
     if (!asked.force) {
-        const Outcome<> checked = co_await check_nobody_ends(context, owner->producer_id, partition);
-        if (!checked) co_return context.report(checked.error());
+        CLI_CO_CHECK(co_await check_nobody_ends(context, owner.producer_id, partition));
     }
-    const Outcome<> aborted = co_await abort_and_check(context.session, partition, *owner, outage);
-    if (!aborted) co_return context.report(aborted.error());
+    CLI_CO_CHECK(co_await abort_and_check(context.session, partition, owner, outage));
     if (context.json()) {
         Json json;
         json.begin_object()
             .field("topic", asked.topic)
             .field("partition", asked.partition)
-            .field("producer_id", owner->producer_id.value())
-            .field("producer_epoch", owner->producer_epoch.value())
+            .field("producer_id", owner.producer_id.value())
+            .field("producer_epoch", owner.producer_epoch.value())
             .field("aborted", true)
             .end_object();
         context.print(json.take() + "\n");
     } else {
         context.print(fmt::format("Aborted the transaction of producer {} in partition {} of topic {}.\n",
-                                  owner->producer_id, asked.partition, asked.topic));
+                                  owner.producer_id, asked.partition, asked.topic));
     }
     co_return ExitCode::ok;
 }

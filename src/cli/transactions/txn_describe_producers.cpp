@@ -31,13 +31,11 @@ FlatList producers_list(const std::vector<PartitionProducer>& producers) {
 
 CommandTask run_command(const Context& context, const TransactionProducers& asked) {
     const PartitionFilter filter{asked.topic, {{asked.partition, std::int64_t{asked.partition} + 1}}};
-    auto partitions = co_await find_partitions(context.session, {filter}, InternalTopics::included);
-    if (!partitions) co_return context.report(partitions.error());
+    CLI_CO_TRY(partitions, co_await find_partitions(context.session, {filter}, InternalTopics::included));
     Outage outage(context.world.shard);
     outage.on_notice(context.notices());
-    const auto found = co_await describe_producers(context.session, *partitions, asked.broker, outage);
-    if (!found) co_return context.report(found.error());
-    const std::vector<PartitionProducer>& producers = found->begin()->second;
+    CLI_CO_TRY(found, co_await describe_producers(context.session, partitions, asked.broker, outage));
+    const std::vector<PartitionProducer>& producers = found.begin()->second;
     if (producers.empty())
         context.note("moldau: no idempotent or transactional producer has written to the partition lately");
     context.print(producers_list(producers).text(context.json()));

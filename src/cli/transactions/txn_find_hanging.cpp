@@ -71,15 +71,14 @@ FlatList hanging_list(const std::vector<OpenTransaction>& hanging, Timestamp now
 }  // namespace
 
 CommandTask run_command(const Context& context, const TransactionFindHanging& asked) {
-    const auto hanging = co_await find_hanging(context, asked);
-    if (!hanging) co_return context.report(hanging.error());
+    CLI_CO_TRY(hanging, co_await find_hanging(context, asked));
     const Timestamp now = context.world.shard.clock().wall_time();
-    if (hanging->empty()) context.note("moldau: there are no hanging transactions");
+    if (hanging.empty()) context.note("moldau: there are no hanging transactions");
     if (context.json()) {
-        context.print(hanging_list(*hanging, now).json() + "\n");
-    } else if (!hanging->empty()) {
-        context.print(hanging_list(*hanging, now).table());
-        const auto& [partition, producer] = hanging->front();
+        context.print(hanging_list(hanging, now).json() + "\n");
+    } else if (!hanging.empty()) {
+        context.print(hanging_list(hanging, now).table());
+        const auto& [partition, producer] = hanging.front();
         context.note("moldau: 'moldau txn abort {} --partition {} --start-offset {}' ends the first of them",
                      partition.topic, partition.partition, *producer.transaction_start);
     }
