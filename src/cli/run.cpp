@@ -91,21 +91,17 @@ Outcome<ClientSecurity> prepare(Plan& plan, Environment& environment) {
     if (auto* asked = std::get_if<ConfigAlter>(&plan.command); asked != nullptr && !asked->file.empty())
         if (const Result<> added = add_settings_of_file(environment.disk(), *asked); !added)
             return std::unexpected(failure_of(added.error()));
-    if (auto* asked = std::get_if<MigrateCheck>(&plan.command))
-        if (const Outcome<> checked = check_node_files(environment, *asked); !checked)
-            return std::unexpected(checked.error());
+    if (auto* asked = std::get_if<MigrateCheck>(&plan.command)) MOLDAU_CHECK(check_node_files(environment, *asked));
     if (auto* asked = std::get_if<Apply>(&plan.command)) MOLDAU_CHECK(read_files_to_apply(environment, *asked));
     if (auto* asked = std::get_if<MirrorCommand>(&plan.command)) MOLDAU_CHECK(read_source_config(*asked));
     if (auto* asked = std::get_if<RemoteCommand>(&plan.command)) MOLDAU_CHECK(open_remote_store(environment, *asked));
     if (auto* asked = std::get_if<AddController>(&plan.command)) {
-        Outcome<NewController> controller = read_new_controller(environment, asked->config);
-        if (!controller) return std::unexpected(std::move(controller).error());
-        asked->controller = std::move(*controller);
+        MOLDAU_TRY(controller, read_new_controller(environment, asked->config));
+        asked->controller = std::move(controller);
     }
     Outcome<ClientSecurity> security = load_client_security(plan.connect);
     if (auto* asked = std::get_if<UserSet>(std::get_if<SecurityCommand>(&plan.command)); asked != nullptr && security)
-        if (Outcome<> found = find_password(environment, *asked); !found)
-            return std::unexpected(std::move(found).error());
+        MOLDAU_CHECK(find_password(environment, *asked));
     return security;
 }
 

@@ -22,8 +22,7 @@ class NetConnection final : public Connection {
             if (answer) ++responses_;
             co_return answer;
         }
-        Result<> sent = co_await client_->send(call.api_key, call.api_version, call.body, call.deadline);
-        if (!sent) co_return std::unexpected(std::move(sent).error());
+        MOLDAU_CO_CHECK(co_await client_->send(call.api_key, call.api_version, call.body, call.deadline));
         co_return net::Answer{};
     }
     void close() override { client_->close(); }
@@ -43,9 +42,9 @@ Task<Result<std::shared_ptr<Connection>>> NetConnector::connect(runtime::Endpoin
     // The connector may be destroyed during the wait.
     const bool has_login = credentials_.login != nullptr;
     const Advisor advisor = advisor_;
-    auto client = co_await net::Client::connect(transport_, shard_, std::move(endpoint), std::move(options), deadline);
-    if (!client) co_return std::unexpected(std::move(client).error());
-    co_return std::make_shared<NetConnection>(std::move(*client), has_login, advisor);
+    MOLDAU_CO_TRY(client,
+                  co_await net::Client::connect(transport_, shard_, std::move(endpoint), std::move(options), deadline));
+    co_return std::make_shared<NetConnection>(std::move(client), has_login, advisor);
 }
 
 }  // namespace moldau::cli

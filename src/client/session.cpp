@@ -83,9 +83,8 @@ std::unique_ptr<Session> Session::another() const {
 }
 
 Task<Outcome<>> Session::open() {
-    Outcome<std::shared_ptr<Link>> link = co_await link_to(std::nullopt);
-    if (!link) co_return std::unexpected(std::move(link).error());
-    if ((*link)->lacks_lease) co_return co_await refresh(std::vector<std::string>());
+    CLI_CO_TRY(link, co_await link_to(std::nullopt));
+    if (link->lacks_lease) co_return co_await refresh(std::vector<std::string>());
     co_return Outcome<>();
 }
 

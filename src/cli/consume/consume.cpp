@@ -21,8 +21,7 @@ using runtime::Task;
 namespace {
 
 Task<Outcome<std::vector<std::int32_t>>> find_partitions(Session& session, const Consume& asked) {
-    if (Outcome<> known = co_await session.refresh(std::vector<std::string>{asked.topic}); !known)
-        co_return std::unexpected(std::move(known).error());
+    CLI_CO_CHECK(co_await session.refresh(std::vector<std::string>{asked.topic}));
     const TopicInfo* topic = session.topic(asked.topic);
     if (topic == nullptr || topic->error == ErrorCode::unknown_topic_or_partition)
         co_return failed(FailureKind::not_found,

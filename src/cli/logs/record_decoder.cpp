@@ -76,7 +76,7 @@ Result<std::string> describe_as(ByteView bytes, std::int16_t version) {
                                                    Message::message_name, Message::min_version, Message::max_version));
     protocol::Reader reader(bytes);
     const Message message = Message::decode(reader, version);
-    if (const Result<> whole = reader.finish(Message::message_name); !whole) return std::unexpected(whole.error());
+    MOLDAU_CHECK(reader.finish(Message::message_name));
     return to_json(message, version);
 }
 
@@ -104,7 +104,7 @@ Result<std::string> describe_group(ByteView bytes, std::int16_t version) {
         return fail(Errc::unsupported, fmt::format("version {} of GroupMetadataValue is not known", version));
     protocol::Reader reader(bytes);
     const auto group = GroupMetadataValue::decode(reader, version);
-    if (const Result<> whole = reader.finish("GroupMetadataValue"); !whole) return std::unexpected(whole.error());
+    MOLDAU_CHECK(reader.finish("GroupMetadataValue"));
     std::string json = to_json(group, version);
     if (group.protocol_type != "consumer") return json;
     std::size_t position = json.find("\"members\":");

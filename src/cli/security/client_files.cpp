@@ -103,13 +103,12 @@ Outcome<std::string> read_password_file(const std::string& path) {
 }
 
 Outcome<> find_password(Environment& environment, UserSet& asked) {
-    const Outcome<std::string> password = !asked.password_file.empty() ? read_password_file(asked.password_file)
-                                          : !asked.password_variable.empty()
-                                              ? read_password_variable(environment, asked.password_variable)
-                                          : !asked.client_file.empty() ? Outcome<std::string>(security::random_text())
-                                                                       : ask_for_password(environment);
-    if (!password) return std::unexpected(password.error());
-    asked.password = *password;
+    MOLDAU_TRY(password, !asked.password_file.empty() ? read_password_file(asked.password_file)
+                         : !asked.password_variable.empty()
+                             ? read_password_variable(environment, asked.password_variable)
+                         : !asked.client_file.empty() ? Outcome<std::string>(security::random_text())
+                                                      : ask_for_password(environment));
+    asked.password = password;
     return {};
 }
 

@@ -96,8 +96,7 @@ Outcome<NodeProperties> read_node_properties(std::string_view text, const Surrou
     node.has_static_voters = !list_of(*file, "controller.quorum.voters").empty();
     node.has_other_nodes = metadata::expects_other_nodes(*file);
     add_directories(*file, surroundings.working_directory, warn, node);
-    if (Outcome<> added = add_endpoints(*file, surroundings.host_name, node); !added)
-        return std::unexpected(std::move(added).error());
+    MOLDAU_CHECK(add_endpoints(*file, surroundings.host_name, node));
     for (const Error& reason : metadata::unsupported_settings(*file)) node.refusals.push_back(reason.message);
     node.file = *std::move(file);
     return node;

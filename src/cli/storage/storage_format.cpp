@@ -46,7 +46,7 @@ Outcome<raft::VoterSet> choose_voters(const StorageFormat& asked, const NodeProp
     const std::string listener = node.is_controller ? node.controller_endpoints.front().listener : "";
     Outcome<raft::VoterSet> voters = parse_initial_voters(asked.initial_controllers, listener);
     if (!voters) return voters;
-    if (Outcome<> checked = check_own_entry(*voters, node); !checked) return std::unexpected(checked.error());
+    MOLDAU_CHECK(check_own_entry(*voters, node));
     return voters;
 }
 
@@ -114,7 +114,7 @@ Outcome<std::vector<std::string>> choose_directories(const std::vector<LogDirect
 using Locks = std::vector<std::unique_ptr<runtime::DirectoryLock>>;
 
 /// Nobody else writes there meanwhile, and no broker runs there.
-Outcome<Locks> lock(runtime::Disk& disk, const std::vector<std::string>& directories) {
+Outcome<Locks> lock_all(runtime::Disk& disk, const std::vector<std::string>& directories) {
     Locks locks;
     for (const std::string& directory : directories) {
         if (const Result<> made = disk.create_directories(directory); !made)
@@ -171,38 +171,32 @@ Outcome<> format_directory(Environment& environment, const std::string& path, co
 }
 
 Outcome<> format(Environment& environment, const StorageFormat& asked) {
-    const Outcome<NodeProperties> node = load_node_properties(environment, asked.config);
-    if (!node) return std::unexpected(node.error());
+    MOLDAU_TRY(node, load_node_properties(environment, asked.config));
     const bool keeps_metadata_dir =
-        asked.ignore_formatted && inspect(environment.disk(), {node->metadata_dir}).front().meta.has_value();
-    const Outcome<raft::VoterSet> voters = choose_voters(asked, *node, environment.random(), keeps_metadata_dir);
-    if (!voters) return std::unexpected(voters.error());
-    if (Outcome<> checked = check_kraft_version(asked, *node); !checked) return checked;
-    const Outcome<FormatLevels> levels = choose_levels(asked.release_version, asked.features);
-    if (!levels) return std::unexpected(levels.error());
+        asked.ignore_formatted && inspect(environment.disk(), {node.metadata_dir}).front().meta.has_value();
+    MOLDAU_TRY(voters, choose_voters(asked, node, environment.random(), keeps_metadata_dir));
+    if (Outcome<> checked = check_kraft_version(asked, node); !checked) return checked;
+    MOLDAU_TRY(levels, choose_levels(asked.release_version, asked.features));
     std::vector<Bytes> users;
     for (const std::string& argument : asked.scram_users) {
-        Outcome<Bytes> record = scram_record_of(environment, argument);
-        if (!record) return std::unexpected(std::move(record).error());
-        users.push_back(std::move(*record));
+        MOLDAU_TRY(record, scram_record_of(environment, argument));
+        users.push_back(std::move(record));
     }
-    if (!node->refusals.empty())
-        return failed(FailureKind::other, fmt::format("{}: {}", asked.config, fmt::join(node->refusals, "\n")));
-    const auto directories = choose_directories(inspect(environment.disk(), node->log_dirs), asked, *node);
-    if (!directories) return std::unexpected(directories.error());
-    const Outcome<Locks> locks = lock(environment.disk(), *directories);
-    if (!locks) return std::unexpected(locks.error());
-    if (directories->empty())
+    if (!node.refusals.empty())
+        return failed(FailureKind::other, fmt::format("{}: {}", asked.config, fmt::join(node.refusals, "\n")));
+    MOLDAU_TRY(directories, choose_directories(inspect(environment.disk(), node.log_dirs), asked, node));
+    MOLDAU_TRY(locks, lock_all(environment.disk(), directories));
+    if (directories.empty())
         (void)environment.terminal().write_output(bytes_of("All of the log directories are already formatted.\n"));
-    for (const std::string& path : *directories) {
-        Outcome<> formatted = format_directory(environment, path, asked, *node, *voters, *levels, users);
+    for (const std::string& path : directories) {
+        Outcome<> formatted = format_directory(environment, path, asked, node, voters, levels, users);
         if (!formatted) return formatted;
     }
-    if (node->is_controller && !voters->empty() && voters->find(node->node_id) == nullptr)
+    if (node.is_controller && !voters.empty() && voters.find(node.node_id) == nullptr)
         environment.terminal().write_error(
             fmt::format("moldau: node {} is not among --initial-controllers, so it only observes the quorum; 'moldau "
                         "cluster quorum add-controller' makes it a voter\n",
-                        node->node_id));
+                        node.node_id));
     return {};
 }
 

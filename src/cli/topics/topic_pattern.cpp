@@ -38,7 +38,7 @@ std::vector<std::string> split_outside_brackets(std::string_view text) {
 }
 
 Result<> check_pattern(const std::string& topic) {
-    if (auto matcher = matcher_of(topic); !matcher) return std::unexpected(std::move(matcher).error());
+    MOLDAU_CHECK(matcher_of(topic));
     return {};
 }
 

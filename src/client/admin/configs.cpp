@@ -84,8 +84,7 @@ Task<Outcome<>> find_broker(Session& session, const ConfigEntity& entity) {
         co_return co_await connect_to_node(session, NodeId(std::stoi(entity.name)));
     const CallOptions options = route(entity);
     if (!options.node) co_return Outcome<>();
-    if (Outcome<> known = co_await session.refresh(std::vector<std::string>()); !known)
-        co_return std::unexpected(std::move(known).error());
+    CLI_CO_CHECK(co_await session.refresh(std::vector<std::string>()));
     if (session.cluster().brokers.contains(*options.node)) co_return Outcome<>();
     const auto registered = co_await fetch_brokers(session);
     const bool has_stopped = registered && registered->by_id.contains(*options.node);
@@ -150,8 +149,7 @@ bool has_own_settings(const std::vector<ConfigEntry>& entries) {
 
 Task<Outcome<std::vector<ConfigEntry>>> fetch_configs(Session& session, ConfigEntity entity,
                                                       std::vector<std::string> keys) {
-    if (Outcome<> found = co_await find_broker(session, entity); !found)
-        co_return std::unexpected(std::move(found).error());
+    CLI_CO_CHECK(co_await find_broker(session, entity));
     const auto request = configs_request(entity.kind, {entity.name}, {keys.begin(), keys.end()});
     CLI_CO_TRY(answer, co_await session.call(request, route(entity)));
 
@@ -188,8 +186,7 @@ Task<Outcome<std::vector<UnknownKey>>> find_unknown_keys(Session& session, Confi
                                                          std::vector<std::string> keys) {
     std::vector<UnknownKey> unknown;
     if (entity.kind == ConfigEntity::Kind::broker && entity.name.empty()) {  // of these only what is set is told
-        if (Outcome<> known = co_await session.refresh(std::vector<std::string>()); !known)
-            co_return std::unexpected(std::move(known).error());
+        CLI_CO_CHECK(co_await session.refresh(std::vector<std::string>()));
         if (session.cluster().brokers.empty()) co_return unknown;
         entity.name = std::to_string(session.cluster().brokers.begin()->first.value());
     }
@@ -210,8 +207,7 @@ Task<Outcome<std::vector<UnknownKey>>> find_unknown_keys(Session& session, Confi
 Task<Outcome<>> change_configs(Session& session, ConfigEntity entity, KeyValues add, std::vector<std::string> remove,
                                bool dry_run) {
     enum Operation : std::int8_t { set = 0, erase = 1 };
-    if (Outcome<> found = co_await find_broker(session, entity); !found)
-        co_return std::unexpected(std::move(found).error());
+    CLI_CO_CHECK(co_await find_broker(session, entity));
     if (!remove.empty()) {
         CLI_CO_TRY(unknown, co_await find_unknown_keys(session, entity, remove));
         if (!unknown.empty()) co_return no_such_key(entity, unknown.front());

@@ -72,9 +72,8 @@ Outcome<std::vector<ResetStep>> plan_reset(const ResetTarget& target, const std:
                                            Advisor advisor) {
     std::vector<ResetStep> steps;
     for (const ResetInput& input : inputs) {
-        Outcome<ResetStep> step = step_of(target, input, advisor);
-        if (!step) return std::unexpected(std::move(step).error());
-        steps.push_back(std::move(*step));
+        MOLDAU_TRY(step, step_of(target, input, advisor));
+        steps.push_back(std::move(step));
     }
     return steps;
 }

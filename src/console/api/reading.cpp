@@ -29,7 +29,7 @@ client::Outcome<FeedOptions> feed_options_of(Input& input) {
                         .view = view_options_of(input)};
     const auto kind = static_cast<client::FilterKind>(input.choice("filter_kind", {"text", "regex", "fields"}));
     auto filter = client::parse_filter(kind, input.optional_text("filter", client::max_filter_bytes).value_or(""));
-    if (const client::Outcome<> checked = input.check(); !checked) return std::unexpected(checked.error());
+    MOLDAU_CHECK(input.check());
     if (!filter) return client::failed(client::FailureKind::invalid, filter.error().message);
     options.view.filter = std::move(*filter);
     return options;

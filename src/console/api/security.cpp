@@ -34,7 +34,7 @@ client::Outcome<std::vector<Acl>> acls_of(Input& input) {
         if (acls.back().operation <= metadata::AclOperation::any)
             return client::failed(client::FailureKind::invalid, fmt::format("there is no operation '{}'", operation));
     }
-    if (const client::Outcome<> checked = input.check(); !checked) return std::unexpected(checked.error());
+    MOLDAU_CHECK(input.check());
     if (acls.empty()) return client::failed(client::FailureKind::invalid, "'acls' must list at least one ACL");
     return acls;
 }

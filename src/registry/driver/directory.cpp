@@ -47,8 +47,7 @@ class TopicDirectory final : public Directory {
 
     runtime::Task<Result<std::vector<VersionOfSubject>>> find_versions(std::string context,
                                                                        std::string subject) override {
-        if (const Result<Listing> proof = co_await find(context, {}, true); !proof)
-            co_return std::unexpected(proof.error());
+        MOLDAU_CO_CHECK(co_await find(context, {}, true));
         const Versions& versions = replica_.store().versions(join_subject({context, subject}));
         std::vector<VersionOfSubject> found;
         std::size_t text_bytes = 0;

@@ -35,9 +35,8 @@ Task<Result<net::Reply<typename Request::Response>>> call_over(client::Connectio
                                                                std::int16_t version, runtime::TimePoint deadline) {
     protocol::Writer writer;
     request.encode(writer, version);
-    Result<net::Answer> answer = co_await connection.call({Request::api_key, version, writer.take(), deadline});
-    if (!answer) co_return std::unexpected(std::move(answer).error());
-    co_return net::decode_reply<typename Request::Response>(std::move(*answer), version);
+    MOLDAU_CO_TRY(answer, co_await connection.call({Request::api_key, version, writer.take(), deadline}));
+    co_return net::decode_reply<typename Request::Response>(std::move(answer), version);
 }
 
 Bytes batch_of(std::span<const Record> records, Timestamp now) {

@@ -167,7 +167,7 @@ Task<Outcome<Change>> Replica::write_in_turn(const std::function<Outcome<Change>
             if (!prepared) obstacle = prepared.error().message;
             if (!prepared) continue;
         }
-        if (const Outcome<> current = co_await catch_up(deadline); !current) co_return std::unexpected(current.error());
+        MOLDAU_CO_CHECK(co_await catch_up(deadline));
         if (attempt_ && attempt_->replayed == attempt_->change.records.size()) {
             ++counts_.writes;
             co_return std::move(attempt_->change);
