@@ -50,8 +50,7 @@ Task<Outcome<NodeId>> Coordinators::find(std::string key) {
         error = answer->coordinators.front().error_code;
         message = answer->coordinators.front().error_message;
     }
-    if (error != ErrorCode::none)
-        co_return std::unexpected(failure_of(error, fmt::format("the coordinator of {}", name_of(key)), message));
+    CLI_CO_CHECK(check_error(error, fmt::format("the coordinator of {}", name_of(key)), message));
     CLI_CO_CHECK(co_await refresh_brokers());
     nodes_[key] = node;
     co_return node;

@@ -91,6 +91,11 @@ Failure failure_of(ErrorCode error, std::string_view what, const std::optional<p
     return {failure_kind_of(error), std::move(text), protocol::is_retriable(error)};
 }
 
+Outcome<> check_error(ErrorCode error, std::string_view what, const std::optional<protocol::Text>& message) {
+    if (error == ErrorCode::none) return {};
+    return std::unexpected(failure_of(error, what, message));
+}
+
 Failure failure_of(const Error& error) {
     switch (error.code) {
         case Errc::not_found:

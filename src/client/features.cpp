@@ -9,9 +9,7 @@ runtime::Task<Outcome<std::map<std::string, Feature>>> fetch_features(Session& s
     protocol::ApiVersionsRequest request;
     request.client_software_name = protocol::Text::borrow(protocol::own_software_name);
     request.client_software_version = protocol::Text::borrow(program_version);
-    CLI_CO_TRY(answer, co_await session.call(request));
-    if (answer->error_code != protocol::ErrorCode::none)
-        co_return std::unexpected(failure_of(answer->error_code, "the features"));
+    CLI_CO_TRY(answer, co_await session.ask(request, "the features"));
     std::map<std::string, Feature> features;
     for (const auto& supported : answer->supported_features)
         features[supported.name.str()] = {supported.min_version, supported.max_version, 0};

@@ -34,9 +34,7 @@ Task<Outcome<std::map<std::string, SettingStates>>> fetch_own_settings(Session& 
             const std::string name = result.resource_name.str();
             // The topic was deleted meanwhile.
             if (result.error_code == ErrorCode::unknown_topic_or_partition) continue;
-            if (result.error_code != ErrorCode::none)
-                co_return std::unexpected(
-                    failure_of(result.error_code, name_of(ConfigEntity{kind, name}), result.error_message));
+            MOLDAU_CO_CHECK(check_error(result.error_code, name_of(ConfigEntity{kind, name}), result.error_message));
             for (const auto& config : result.configs)
                 if (config.config_source == own_source)
                     settings[name][config.name.str()] = {config.value ? std::optional(config.value->str())
@@ -131,9 +129,7 @@ Task<Outcome<std::set<std::string>>> list_configured_groups(Session& session) {
     if (!session.offers(protocol::ListConfigResourcesRequest::api_key)) co_return names;
     protocol::ListConfigResourcesRequest request;
     request.resource_types.push_back(static_cast<std::int8_t>(ConfigEntity::Kind::group));
-    MOLDAU_CO_TRY(response, co_await session.call(request));
-    if (response->error_code != ErrorCode::none)
-        co_return std::unexpected(failure_of(response->error_code, "the settings of groups"));
+    MOLDAU_CO_TRY(response, co_await session.ask(request, "the settings of groups"));
     for (const auto& resource : response->config_resources)
         if (resource.resource_type == request.resource_types.front()) names.insert(resource.resource_name.str());
     co_return names;

@@ -67,8 +67,7 @@ Task<Outcome<BrokerDefaults>> fetch_broker_defaults(Session& session, NodeId id)
     MOLDAU_CO_TRY(response, co_await session.call(request, {.node = id}));
     BrokerDefaults defaults{id};
     for (const auto& result : response->results) {
-        if (result.error_code != protocol::ErrorCode::none)
-            co_return std::unexpected(failure_of(result.error_code, name_of(entity), result.error_message));
+        MOLDAU_CO_CHECK(check_error(result.error_code, name_of(entity), result.error_message));
         for (const auto& config : result.configs) {
             for (const auto& synonym : config.synonyms) {
                 if (!synonym.value) continue;

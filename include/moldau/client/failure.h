@@ -34,6 +34,17 @@ FailureKind failure_kind_of(protocol::ErrorCode error);
 Failure failure_of(protocol::ErrorCode error, std::string_view what,
                    const std::optional<protocol::Text>& message = std::nullopt, Advisor advisor = no_advice);
 
+/// Returns that failure, unless `error` is none.
+Outcome<> check_error(protocol::ErrorCode error, std::string_view what,
+                      const std::optional<protocol::Text>& message = std::nullopt);
+
+/// Returns the failure of the first of a response's `results` that has an error.
+template <class Results>
+Outcome<> check_results(const Results& results, std::string_view what) {
+    for (const auto& result : results) MOLDAU_CHECK(check_error(result.error_code, what, result.error_message));
+    return {};
+}
+
 /// Why, without what it was about.
 std::string reason_of(protocol::ErrorCode error, const std::optional<protocol::Text>& message = std::nullopt);
 

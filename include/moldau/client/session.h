@@ -111,6 +111,17 @@ class Session {
         co_return answer;
     }
 
+    /// Calls, and fails if the whole response has an error. `what` is the subject of that failure's message.
+    template <class Request>
+    runtime::Task<Outcome<Answer<typename Request::Response>>> ask(const Request& request, std::string what,
+                                                                   CallOptions options = {}) {
+        CLI_CO_TRY(answer, co_await call(request, options));
+        std::optional<protocol::Text> message;
+        if constexpr (requires { answer->error_message; }) message = answer->error_message;
+        CLI_CO_CHECK(check_error(answer->error_code, what, message));
+        co_return answer;
+    }
+
     /// Asks for topics (none: all) and brokers anew. Topics that do not exist are there with their error.
     runtime::Task<Outcome<>> refresh(std::optional<std::vector<std::string>> topics);
 

@@ -21,10 +21,7 @@ CommandTask run_command(const Context& context, const AddController& asked) {
             {.name = Text::borrow(listener.listener), .host = Text::borrow(listener.host), .port = listener.port});
     if (!asked.dry_run) {
         CLI_CO_CHECK(co_await connect_to_active_controller(context.session));
-        CLI_CO_TRY(answer, co_await context.session.call(request));
-        if (answer->error_code != protocol::ErrorCode::none)
-            co_return context.report(
-                failure_of(answer->error_code, fmt::format("controller {}", controller.node), answer->error_message));
+        CLI_CO_CHECK(co_await context.session.ask(request, fmt::format("controller {}", controller.node)));
     }
     const std::string directory = controller.directory_id.to_string();
     if (context.json()) {

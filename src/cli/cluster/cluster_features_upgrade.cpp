@@ -7,7 +7,6 @@
 namespace moldau::cli {
 
 CommandTask run_command(const Context& context, const UpgradeFeatures& asked) {
-    using protocol::ErrorCode;
     protocol::UpdateFeaturesRequest request;
     request.validate_only = asked.dry_run;
     for (const auto& [name, level] : asked.levels) {
@@ -16,13 +15,10 @@ CommandTask run_command(const Context& context, const UpgradeFeatures& asked) {
         update.max_version_level = level;
     }
     CLI_CO_CHECK(co_await connect_to_active_controller(context.session));
-    CLI_CO_TRY(response, co_await context.session.call(request));
-    if (response->error_code != ErrorCode::none)
-        co_return context.report(failure_of(response->error_code, "the upgrade", response->error_message));
+    CLI_CO_TRY(response, co_await context.session.ask(request, "the upgrade"));
     // Versions 0 and 1 report each feature by itself.
     for (const auto& result : response->results)
-        if (result.error_code != ErrorCode::none)
-            co_return context.report(failure_of(result.error_code, result.feature.str(), result.error_message));
+        CLI_CO_CHECK(check_error(result.error_code, result.feature, result.error_message));
 
     Json json;
     json.begin_array();

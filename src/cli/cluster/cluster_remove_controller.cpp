@@ -21,13 +21,11 @@ runtime::Task<Outcome<DirectoryId>> find_directory(Session& session, NodeId node
 
 /// Removes the registration, too: the levels of features cannot be raised above those that a registered node supports.
 runtime::Task<Outcome<>> unregister(Session& session, NodeId node) {
-    using protocol::ErrorCode;
     protocol::UnregisterControllerRequest request;
     request.controller_id = node;
     CLI_CO_TRY(answer, co_await session.call(request));
-    const ErrorCode error = answer->error_code;
-    if (error == ErrorCode::none || error == ErrorCode::controller_id_not_registered) co_return Outcome<>{};
-    co_return std::unexpected(failure_of(error, "its registration", answer->error_message));
+    if (answer->error_code == protocol::ErrorCode::controller_id_not_registered) co_return Outcome<>();
+    co_return check_error(answer->error_code, "its registration", answer->error_message);
 }
 
 }  // namespace
@@ -45,10 +43,7 @@ CommandTask run_command(const Context& context, const RemoveController& asked) {
         request.cluster_id.reset();  // null: the cluster that is asked
         request.voter_id = asked.node;
         request.voter_directory_id = *directory;
-        CLI_CO_TRY(answer, co_await context.session.call(request));
-        if (answer->error_code != protocol::ErrorCode::none)
-            co_return context.report(
-                failure_of(answer->error_code, fmt::format("controller {}", asked.node), answer->error_message));
+        CLI_CO_CHECK(co_await context.session.ask(request, fmt::format("controller {}", asked.node)));
         if (asked.unregisters) unregistered = co_await unregister(context.session, asked.node);
         if (!unregistered)
             context.note(

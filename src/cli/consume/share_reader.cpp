@@ -155,10 +155,8 @@ Task<Outcome<bool>> ShareReader::fetch(NodeId node, Leader& leader, std::int32_t
         for (const std::int32_t index : leader.partitions)
             request.topics.back().partitions.push_back({PartitionIndex(index)});
     }
-    CLI_CO_TRY(answer, co_await session_.call(request, {.node = node}));
-    if (answer->error_code != ErrorCode::none)
-        co_return std::unexpected(
-            failure_of(answer->error_code, fmt::format("the share session at broker {}", node), answer->error_message));
+    CLI_CO_TRY(answer,
+               co_await session_.ask(request, fmt::format("the share session at broker {}", node), {.node = node}));
     leader.epoch = epoch_after(leader.epoch);
 
     const runtime::TimePoint acquired_at = shard_.now();
@@ -207,15 +205,13 @@ Task<Outcome<>> ShareReader::acknowledge(NodeId node, Leader& leader, protocol::
     request.group_id = Text::borrow(asked_.share_group);
     request.member_id = Text::borrow(member_id_);
     request.share_session_epoch = std::exchange(leader.epoch, epoch_after(leader.epoch));
-    CLI_CO_TRY(answer, co_await session_.call(request, {.node = node}));
-    if (answer->error_code != ErrorCode::none)
-        co_return std::unexpected(failure_of(answer->error_code, fmt::format("the share session at broker {}", node)));
+    CLI_CO_TRY(answer,
+               co_await session_.ask(request, fmt::format("the share session at broker {}", node), {.node = node}));
     for (const auto& topic : answer->responses)
         for (const auto& partition : topic.partitions)
-            if (partition.error_code != ErrorCode::none)
-                co_return std::unexpected(failure_of(
-                    partition.error_code, to_text(TopicPartition{asked_.topic, partition.partition_index.value()}),
-                    partition.error_message));
+            CLI_CO_CHECK(check_error(partition.error_code,
+                                     to_text(TopicPartition{asked_.topic, partition.partition_index.value()}),
+                                     partition.error_message));
     co_return Outcome<>();
 }
 

@@ -32,10 +32,8 @@ ToolTask request_directory_moves(const Context& context, NodeId broker, ReplicaD
         for (const auto& each : topic.partitions) {
             if (each.error_code == protocol::ErrorCode::replica_not_available) continue;
             const BrokerReplica replica{broker, {topic.topic_name.str(), each.partition_index.value()}};
-            if (each.error_code != protocol::ErrorCode::none)
-                co_return std::unexpected(
-                    failure_of(each.error_code,
-                               fmt::format("the log directory of {} on broker {}", to_text(replica.name), broker)));
+            CLI_CO_CHECK(check_error(
+                each.error_code, fmt::format("the log directory of {} on broker {}", to_text(replica.name), broker)));
             started.insert(pending.extract(replica));
         }
     }

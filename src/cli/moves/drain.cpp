@@ -30,10 +30,7 @@ MoveTask mark_drained(Session& session, const ClusterDrain& asked) {
     config.config_operation = asked.is_undone ? subtract : append;
     config.value = protocol::Text(fmt::to_string(asked.broker));
     CLI_CO_TRY(answer, co_await session.call(request));
-    for (const auto& each : answer->responses)
-        if (each.error_code != protocol::ErrorCode::none)
-            co_return std::unexpected(failure_of(each.error_code, "the drain", each.error_message));
-    co_return Outcome<>();
+    co_return check_results(answer->responses, "the drain");
 }
 
 template <class Selects>

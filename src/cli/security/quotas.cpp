@@ -33,10 +33,7 @@ runtime::Task<Outcome<>> change_quotas(Session& session, QuotaChange change) {
         entry.entity.push_back({type, name ? std::optional<protocol::Text>(*name) : std::nullopt});
     for (const auto& [key, value] : change.values) entry.ops.push_back({key, value.value_or(0), !value});
     CLI_CO_TRY(answer, co_await session.call(request));
-    for (const auto& result : answer->entries)
-        if (result.error_code != protocol::ErrorCode::none)
-            co_return std::unexpected(failure_of(result.error_code, "the quota", result.error_message));
-    co_return Outcome<>();
+    co_return check_results(answer->entries, "the quota");
 }
 
 CommandTask run_command(const Context& context, const QuotaChange& asked) {

@@ -1,7 +1,7 @@
 #include <moldau/base/json.h>
 #include <moldau/base/plural.h>
+#include <moldau/client/admin/cluster_layout.h>
 #include <moldau/client/admin/remote_logs.h>
-#include <moldau/protocol/messages/describe_log_dirs.h>
 
 #include "../commands.h"
 #include "output/progress.h"
@@ -26,29 +26,11 @@ struct Replica {
 
 using Replicas = std::map<TopicPartition, std::vector<Replica>>;
 
-protocol::DescribeLogDirsRequest request_for(const TopicSizes& asked, const TopicPartitionSet& partitions) {
-    protocol::DescribeLogDirsRequest request;
-    request.topics = std::nullopt;  // all
-    if (asked.filters.empty()) return request;
-    request.topics.emplace();
-    for (const auto& [topic, index] : partitions) {
-        if (request.topics->empty() || request.topics->back().topic != topic)
-            request.topics->emplace_back().topic = protocol::Text::borrow(topic);
-        request.topics->back().partitions.push_back(PartitionIndex(index));
-    }
-    return request;
-}
-
 /// Adds what one broker keeps of `partitions`. Returns an exit code: a directory that has failed is reported.
 Task<Outcome<ExitCode>> ask(const Context& context, NodeId broker, const TopicSizes& asked,
                             const TopicPartitionSet& partitions, Replicas& replicas) {
-    const protocol::DescribeLogDirsRequest request = request_for(asked, partitions);
-    CallOptions options;
-    options.node = broker;
-    CLI_CO_TRY(answer, co_await context.session.call(request, options));
-    if (answer->error_code != ErrorCode::none)
-        co_return std::unexpected(
-            failure_of(answer->error_code, fmt::format("the log directories of broker {}", broker)));
+    const TopicPartitionSet* wanted = asked.filters.empty() ? nullptr : &partitions;
+    CLI_CO_TRY(answer, co_await describe_log_directories(context.session, broker, wanted));
     ExitCode code = ExitCode::ok;
     for (const auto& directory : answer->results) {
         if (directory.error_code != ErrorCode::none) {

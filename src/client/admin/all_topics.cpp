@@ -52,9 +52,7 @@ Task<Outcome<bool>> may_describe_any_name(Session& session) {
 Task<Outcome<std::set<std::string>>> list_hidden_and_visible_topics(Session& session) {
     protocol::ListConfigResourcesRequest request;
     request.resource_types.push_back(static_cast<std::int8_t>(ConfigEntity::Kind::topic));
-    MOLDAU_CO_TRY(response, co_await session.call(request, {.min_version = 1}));
-    if (response->error_code != protocol::ErrorCode::none)
-        co_return std::unexpected(failure_of(response->error_code, "the list of topics"));
+    MOLDAU_CO_TRY(response, co_await session.ask(request, "the list of topics", {.min_version = 1}));
     std::set<std::string> names;
     for (const auto& resource : response->config_resources) names.insert(resource.resource_name.str());
     co_return names;

@@ -30,8 +30,7 @@ Task<Outcome<BalancerStatus>> fetch_balancer_status(Session& session) {
             continue;
         }
         const protocol::DescribeBalanceResponse& report = answer->message;
-        if (report.error_code != protocol::ErrorCode::none)
-            co_return std::unexpected(failure_of(report.error_code, "the balancer"));
+        CLI_CO_CHECK(check_error(report.error_code, "the balancer"));
         if (report.state.view().empty()) continue;
         BalancerStatus status{id, report.state.str(), report.reason.str()};
         for (const auto& action : report.actions) status.actions.emplace_back(action.time, action.description.str());

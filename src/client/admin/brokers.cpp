@@ -33,18 +33,15 @@ runtime::Task<Outcome<RegisteredBrokers>> fetch_brokers(Session& session) {
 runtime::Task<Outcome<>> unregister_broker(Session& session, NodeId broker) {
     protocol::UnregisterBrokerRequest request;
     request.broker_id = broker;
-    CLI_CO_TRY(answer, co_await session.call(request));
-    if (answer->error_code == protocol::ErrorCode::none) co_return Outcome<>();
-    co_return std::unexpected(failure_of(answer->error_code, fmt::format("broker {}", broker), answer->error_message));
+    CLI_CO_CHECK(co_await session.ask(request, fmt::format("broker {}", broker)));
+    co_return Outcome<>();
 }
 
 runtime::Task<Outcome<RegisteredControllers>> fetch_controllers(Session& session) {
     constexpr std::int8_t controllers_type = 2;
     protocol::DescribeClusterRequest request;
     request.endpoint_type = controllers_type;
-    CLI_CO_TRY(answer, co_await session.call(request, {.min_version = 1}));
-    if (answer->error_code != protocol::ErrorCode::none)
-        co_return std::unexpected(failure_of(answer->error_code, "the controllers", answer->error_message));
+    CLI_CO_TRY(answer, co_await session.ask(request, "the controllers", {.min_version = 1}));
     RegisteredControllers controllers{
         .cluster_id = answer->cluster_id.str(), .active = answer->controller_id, .by_id = {}};
     for (const auto& each : answer->brokers)

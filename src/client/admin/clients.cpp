@@ -16,10 +16,8 @@ using ClientsByKey = std::map<std::array<std::string, 5>, ConnectedClient>;
 Task<Outcome<>> add_clients_of(Session& session, NodeId broker, ClientsByKey& clients) {
     const protocol::DescribeClientsRequest request;
     const runtime::Duration timeout = std::min<runtime::Duration>(session.timeout(), std::chrono::seconds(5));
-    CLI_CO_TRY(answer, co_await session.call(request, {.node = broker, .timeout = timeout}));
-    if (answer->error_code != protocol::ErrorCode::none)
-        co_return std::unexpected(
-            failure_of(answer->error_code, "the list of clients, which needs Describe on the cluster"));
+    CLI_CO_TRY(answer, co_await session.ask(request, "the list of clients, which needs Describe on the cluster",
+                                            {.node = broker, .timeout = timeout}));
     for (const auto& each : answer->clients) {
         const std::array key{each.principal.str(), each.host.str(), as_utf8(each.client_id.view()),
                              each.software_name.str(), each.software_version.str()};

@@ -26,9 +26,7 @@ BrokerIds without(BrokerIds replicas, const BrokerIds& removed) {
 
 Task<Outcome<ReplicaChanges>> fetch_reassignments(Session& session) {
     const protocol::ListPartitionReassignmentsRequest request;
-    CLI_CO_TRY(answer, co_await session.call(request));
-    if (answer->error_code != ErrorCode::none)
-        co_return std::unexpected(failure_of(answer->error_code, "the moves", answer->error_message));
+    CLI_CO_TRY(answer, co_await session.ask(request, "the moves"));
     ReplicaChanges changes;
     for (const auto& topic : answer->topics)
         for (const auto& each : topic.partitions)
@@ -57,10 +55,7 @@ Task<Outcome<Answer<protocol::DescribeLogDirsResponse>>> describe_log_directorie
             request.topics->back().partitions.emplace_back(name.partition);
         }
     }
-    CLI_CO_TRY(answer, co_await session.call(request, {.node = broker}));
-    if (answer->error_code != ErrorCode::none)
-        co_return std::unexpected(failure_of(answer->error_code, fmt::format("the disks of broker {}", broker)));
-    co_return std::move(answer);
+    co_return co_await session.ask(request, fmt::format("the disks of broker {}", broker), {.node = broker});
 }
 
 Task<Outcome<BrokerStorage>> fetch_storage(Session& session, NodeId broker, const TopicPartitionSet* partitions) {

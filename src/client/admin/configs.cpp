@@ -155,8 +155,7 @@ Task<Outcome<std::vector<ConfigEntry>>> fetch_configs(Session& session, ConfigEn
 
     std::vector<ConfigEntry> entries;
     for (const auto& result : answer->results) {
-        if (result.error_code != ErrorCode::none)
-            co_return std::unexpected(failure_of(result.error_code, name_of(entity), result.error_message));
+        CLI_CO_CHECK(check_error(result.error_code, name_of(entity), result.error_message));
         for (const auto& config : result.configs) {
             ConfigEntry entry{config.name.str(),
                               std::nullopt,
@@ -230,10 +229,7 @@ Task<Outcome<>> change_configs(Session& session, ConfigEntity entity, KeyValues 
         config.value.reset();
     }
     CLI_CO_TRY(answer, co_await session.call(request, route(entity)));
-    for (const auto& response : answer->responses)
-        if (response.error_code != ErrorCode::none)
-            co_return std::unexpected(failure_of(response.error_code, name_of(entity), response.error_message));
-    co_return Outcome<>();
+    co_return check_results(answer->responses, name_of(entity));
 }
 
 }  // namespace moldau::cli

@@ -39,9 +39,7 @@ Task<Outcome<Disks>> fetch_disks(Session& session) {
 Task<Outcome<std::vector<Disk>>> fetch_bootstrap_disks(Session& session) {
     protocol::DescribeLogDirsRequest request;
     request.topics.reset();
-    CLI_CO_TRY(answer, co_await session.call(request));
-    if (answer->error_code != ErrorCode::none)
-        co_return std::unexpected(failure_of(answer->error_code, "the log directories"));
+    CLI_CO_TRY(answer, co_await session.ask(request, "the log directories"));
     co_return usable_disks_of(answer.message);
 }
 
@@ -57,9 +55,8 @@ Task<Outcome<>> move_to_disk(Session& session, NodeId broker, TopicPartitionSet 
     CLI_CO_TRY(answer, co_await session.call(request, {.node = broker}));
     for (const auto& topic : answer->results)
         for (const auto& each : topic.partitions)
-            if (each.error_code != ErrorCode::none)
-                co_return std::unexpected(failure_of(
-                    each.error_code, fmt::format("the move of {}-{}", topic.topic_name, each.partition_index)));
+            CLI_CO_CHECK(
+                check_error(each.error_code, fmt::format("the move of {}-{}", topic.topic_name, each.partition_index)));
     co_return Outcome<>();
 }
 

@@ -8,9 +8,7 @@ using protocol::ErrorCode;
 
 runtime::Task<Outcome<std::vector<UnusableDisk>>> fetch_unusable_disks(Session& session, NodeId broker) {
     const protocol::DescribeLogDirsRequest request;  // names no partitions
-    CLI_CO_TRY(answer, co_await session.call(request));
-    if (answer->error_code != ErrorCode::none)
-        co_return std::unexpected(failure_of(answer->error_code, "the log directories"));
+    CLI_CO_TRY(answer, co_await session.ask(request, "the log directories"));
     std::vector<UnusableDisk> disks;
     for (const auto& directory : answer->results) {
         if (directory.error_code == ErrorCode::kafka_storage_error)

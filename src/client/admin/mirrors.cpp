@@ -299,11 +299,7 @@ Task<Outcome<>> change_mirror(Session& session, std::string mirror, MirrorChange
     request.validate_only = is_dry_run;
     add_mirror_resource(request, ConfigEntity::Kind::broker, "", full);
     CLI_CO_TRY(answer, co_await session.call(request));
-    for (const auto& each : answer->responses)
-        if (each.error_code != protocol::ErrorCode::none)
-            co_return std::unexpected(
-                failure_of(each.error_code, fmt::format("mirror '{}'", mirror), each.error_message));
-    co_return Outcome<>();
+    co_return check_results(answer->responses, fmt::format("mirror '{}'", mirror));
 }
 
 Task<Outcome<std::map<std::string, Failure>>> change_mirror_topics(Session& session,

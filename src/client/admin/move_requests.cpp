@@ -34,9 +34,7 @@ Task<Outcome<PartitionRefusals>> change_moves(Session& session, const Moves& mov
             partition.partition_index = PartitionIndex(name.partition);
             if (change != MoveChange::cancel) partition.replicas = move.to;
         }
-        CLI_CO_TRY(answer, co_await session.call(request, options));
-        if (answer->error_code != ErrorCode::none)
-            co_return std::unexpected(failure_of(answer->error_code, "the moves", answer->error_message));
+        CLI_CO_TRY(answer, co_await session.ask(request, "the moves", options));
         for (const auto& topic : answer->responses)
             for (const auto& each : topic.partitions)
                 add_refusal(refusals, {topic.name.str(), each.partition_index.value()}, each.error_code,
@@ -57,9 +55,7 @@ Task<Outcome<PartitionRefusals>> elect_leaders(Session& session, const TopicPart
                 topics.emplace_back().topic = protocol::Text::borrow(next->topic);
             topics.back().partitions.emplace_back(next->partition);
         }
-        CLI_CO_TRY(answer, co_await session.call(request, {.min_version = 1}));
-        if (answer->error_code != ErrorCode::none)
-            co_return std::unexpected(failure_of(answer->error_code, "the election"));
+        CLI_CO_TRY(answer, co_await session.ask(request, "the election", {.min_version = 1}));
         for (const auto& topic : answer->replica_election_results)
             for (const auto& each : topic.partition_result)
                 add_refusal(refusals, {topic.topic.str(), each.partition_id.value()}, each.error_code,

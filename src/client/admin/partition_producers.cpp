@@ -136,8 +136,7 @@ Task<Outcome<>> write_at(Session& session, const Share& share, const protocol::W
     for (const auto& written : answer->markers)
         for (const auto& answered_topic : written.topics)
             for (const auto& answered : answered_topic.partitions)
-                if (answered.error_code != ErrorCode::none)
-                    co_return std::unexpected(failure_of(answered.error_code, to_text(*share.partitions.begin())));
+                CLI_CO_CHECK(check_error(answered.error_code, to_text(*share.partitions.begin())));
     left.clear();
     co_return Outcome<>();
 }

@@ -93,8 +93,7 @@ runtime::Task<Outcome<Quorum>> fetch_quorum(Session& session) {
         CLI_CO_TRY(second, co_await session.call(request, options));
         answer = std::move(second);
     }
-    if (answer->error_code != protocol::ErrorCode::none)
-        co_return std::unexpected(failure_of(answer->error_code, "the quorum", answer->error_message));
+    CLI_CO_CHECK(check_error(answer->error_code, "the quorum", answer->error_message));
     if (answer->topics.empty() || answer->topics.front().partitions.empty())
         co_return failed(FailureKind::other, "the broker's response does not describe the metadata log");
     const Partition& partition = answer->topics.front().partitions.front();
@@ -107,8 +106,7 @@ runtime::Task<Outcome<Quorum>> fetch_quorum(Session& session) {
         co_return failed(
             FailureKind::other,
             "the metadata quorum has no leader; a majority of its controllers must run and reach each other");
-    if (partition.error_code != protocol::ErrorCode::none)
-        co_return std::unexpected(failure_of(partition.error_code, "the quorum", partition.error_message));
+    CLI_CO_CHECK(check_error(partition.error_code, "the quorum", partition.error_message));
     co_return quorum_of(partition, answer->nodes);
 }
 

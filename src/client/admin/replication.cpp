@@ -26,9 +26,7 @@ Task<Outcome<>> fetch_min_insync_replicas(Session& session, std::vector<std::str
     for (const auto& result : answer->results) {
         const std::string topic = result.resource_name.str();
         if (result.error_code == ErrorCode::unknown_topic_or_partition) continue;  // deleted since it was listed
-        if (result.error_code != ErrorCode::none)
-            co_return std::unexpected(
-                failure_of(result.error_code, fmt::format("topic '{}'", topic), result.error_message));
+        CLI_CO_CHECK(check_error(result.error_code, fmt::format("topic '{}'", topic), result.error_message));
         for (const auto& config : result.configs)
             if (config.name == min_isr_key && config.value)
                 targets.min_insync_replicas[topic] = parse_number<std::int32_t>(config.value->view()).value_or(1);

@@ -35,8 +35,8 @@ runtime::Task<Outcome<Fetched>> fetch_from_replica(Session& session, const Fetch
     const std::string name = to_text(order.partition);
     if (node == no_node) co_return std::unexpected(failure_of(ErrorCode::leader_not_available, name));
     const protocol::FetchRequest request = fetch_request_of(order);
-    CLI_CO_TRY(answer, co_await session.call(request, {.node = node, .max_version = last_version_with_topic_names}));
-    if (answer->error_code != ErrorCode::none) co_return std::unexpected(failure_of(answer->error_code, name));
+    CLI_CO_TRY(answer,
+               co_await session.ask(request, name, {.node = node, .max_version = last_version_with_topic_names}));
     Fetched fetched{node, std::move(answer), {}};
     const auto& topics = fetched.answer->responses;
     const Failure throttled{FailureKind::timed_out, name + ": a quota pauses this user", true};
@@ -65,8 +65,7 @@ runtime::Task<Outcome<Offset>> produce_to_leader(Session& session, const TopicPa
         co_return failed(FailureKind::other, "the broker's response names no partition");
     const auto& result = answer->responses.front().partition_responses.front();
     if (expected_end != no_offset && result.error_code == protocol::unexpected_log_end) co_return no_offset;
-    if (result.error_code != ErrorCode::none)
-        co_return std::unexpected(failure_of(result.error_code, to_text(partition), result.error_message));
+    CLI_CO_CHECK(check_error(result.error_code, to_text(partition), result.error_message));
     co_return result.base_offset;
 }
 

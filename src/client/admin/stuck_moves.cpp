@@ -23,9 +23,7 @@ Task<Outcome<>> measure_copies(Session& session, NodeId broker, CopiedBytes& cop
 
 Task<Outcome<std::map<NodeId, CopiedBytes>>> sample_moves(Session& session) {
     const protocol::ListPartitionReassignmentsRequest request;
-    CLI_CO_TRY(answer, co_await session.call(request));
-    if (answer->error_code != protocol::ErrorCode::none)
-        co_return std::unexpected(failure_of(answer->error_code, "the moves", answer->error_message));
+    CLI_CO_TRY(answer, co_await session.ask(request, "the moves"));
     std::vector<std::string> names;
     for (const auto& topic : answer->topics) names.push_back(topic.name.str());
     CLI_CO_CHECK(co_await session.refresh(std::move(names)));

@@ -27,11 +27,7 @@ constexpr std::int32_t fetched_page_bytes = 1 << 20;
 Task<Outcome<TailAnswer>> ask_about_tails(Session& session, NodeId broker, protocol::MirrorAction action,
                                           protocol::DescribeMirrorsRequest request = {}) {
     request.action = static_cast<std::int8_t>(action);
-    CLI_CO_TRY(answer, co_await session.call(request, {.node = broker}));
-    if (answer->error_code != protocol::ErrorCode::none)
-        co_return std::unexpected(
-            failure_of(answer->error_code, fmt::format("the saved tails of broker {}", broker), answer->error_message));
-    co_return std::move(answer);
+    co_return co_await session.ask(request, fmt::format("the saved tails of broker {}", broker), {.node = broker});
 }
 
 protocol::DescribeMirrorsRequest tail_request(const std::string& topic, const TailFile& file) {

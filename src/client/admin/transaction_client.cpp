@@ -42,13 +42,8 @@ Task<Outcome<std::vector<ListedTransaction>>> TransactionClient::list_once(
     for (const auto& [node, broker] : session_.cluster().brokers) nodes.push_back(node);
     std::vector<ListedTransaction> listed;
     for (const NodeId node : nodes) {
-        CallOptions options;
-        options.node = node;
-        options.min_version = min_version;
-        CLI_CO_TRY(answer, co_await session_.call(request, options));
-        if (answer->error_code != ErrorCode::none)
-            co_return std::unexpected(
-                failure_of(answer->error_code, fmt::format("the transactions of broker {}", node)));
+        CLI_CO_TRY(answer, co_await session_.ask(request, fmt::format("the transactions of broker {}", node),
+                                                 {.node = node, .min_version = min_version}));
         if (!answer->unknown_state_filters.empty())
             co_return failed(FailureKind::other, fmt::format("broker {} does not know the state {}", node,
                                                              answer->unknown_state_filters.front().view()));
@@ -67,8 +62,7 @@ Task<Outcome<TransactionInfo>> TransactionClient::describe(std::string id) {
                                                    : response.transaction_states.front().error_code;
     };
     CLI_CO_TRY(answer, co_await coordinators_.ask(id, request, error_of));
-    if (const ErrorCode error = error_of(answer.message); error != ErrorCode::none)
-        co_return std::unexpected(failure_of(error, coordinators_.name_of(id)));
+    CLI_CO_CHECK(check_error(error_of(answer.message), coordinators_.name_of(id)));
     CLI_CO_TRY(coordinator, co_await coordinators_.find(id));
     const auto& found = answer->transaction_states.front();
     TransactionInfo info{.id = id,
@@ -112,9 +106,7 @@ Task<Outcome<>> TransactionClient::fence(std::string id) {
     request.transaction_timeout_ms = 60'000;
     const auto error_of = [](const protocol::InitProducerIdResponse& response) { return response.error_code; };
     CLI_CO_TRY(answer, co_await coordinators_.ask(id, request, error_of));
-    if (answer->error_code != ErrorCode::none)
-        co_return std::unexpected(failure_of(answer->error_code, coordinators_.name_of(id)));
-    co_return Outcome<>();
+    co_return check_error(answer->error_code, coordinators_.name_of(id));
 }
 
 }  // namespace moldau::client

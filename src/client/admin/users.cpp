@@ -27,11 +27,7 @@ runtime::Task<Outcome<>> change_credential(Session& session, const std::string& 
                                       protocol::Blob::borrow(bytes_of(salted)).owned()});
     }
     CLI_CO_TRY(answer, co_await session.call(request));
-    for (const auto& result : answer->results)
-        if (result.error_code != protocol::ErrorCode::none)
-            co_return std::unexpected(
-                failure_of(result.error_code, fmt::format("user '{}'", name), result.error_message));
-    co_return Outcome<>();
+    co_return check_results(answer->results, fmt::format("user '{}'", name));
 }
 
 }  // namespace
@@ -39,9 +35,7 @@ runtime::Task<Outcome<>> change_credential(Session& session, const std::string& 
 runtime::Task<Outcome<Users>> fetch_users(Session& session, std::optional<std::string> only) {
     protocol::DescribeUserScramCredentialsRequest request;
     if (only) request.users.emplace().emplace_back().name = *only;
-    CLI_CO_TRY(answer, co_await session.call(request));
-    if (answer->error_code != protocol::ErrorCode::none)
-        co_return std::unexpected(failure_of(answer->error_code, "the users", answer->error_message));
+    CLI_CO_TRY(answer, co_await session.ask(request, "the users"));
     Users users;
     for (const auto& result : answer->results)
         for (const auto& info : result.credential_infos)

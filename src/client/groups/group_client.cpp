@@ -24,6 +24,12 @@ std::string in_quotes(const std::string& group) {
     return fmt::format("group '{}'", group);
 }
 
+Outcome<> check_group_error(ErrorCode error, const std::string& group) {
+    if (error == ErrorCode::group_id_not_found)
+        return check_error(error, in_quotes(group), Text("there is no such group"));
+    return check_error(error, in_quotes(group));
+}
+
 /// Topics with their partitions, as requests have them.
 template <class Topics, class Partitions, class Fill>
 void fill_topics(Topics& topics, const Partitions& partitions, Fill fill) {
@@ -70,11 +76,8 @@ Task<Outcome<std::vector<ListedGroup>>> GroupClient::list_once(const protocol::L
     for (const auto& [node, broker] : session_.cluster().brokers) nodes.push_back(node);
     std::map<std::string, ListedGroup> groups;
     for (const NodeId node : nodes) {
-        CallOptions options;
-        options.node = node;
-        CLI_CO_TRY(answer, co_await session_.call(request, options));
-        if (answer->error_code != ErrorCode::none)
-            co_return std::unexpected(failure_of(answer->error_code, fmt::format("the groups of broker {}", node)));
+        CLI_CO_TRY(answer,
+                   co_await session_.ask(request, fmt::format("the groups of broker {}", node), {.node = node}));
         for (const auto& group : answer->groups)
             groups[group.group_id.str()] = {group.group_id.str(), group.group_type.str(), group.group_state.str(),
                                             group.protocol_type.str(), node};
@@ -146,11 +149,9 @@ Task<Outcome<PartitionOffsets>> GroupClient::committed(std::string group, Offset
     CallOptions options;
     options.max_version = last_offset_version_with_names;
     CLI_CO_TRY(answer, co_await coordinators_.ask(group, request, error_of, options));
-    if (const ErrorCode error = error_of(answer.message); error == ErrorCode::group_id_not_found) {
-        co_return PartitionOffsets();
-    } else if (error != ErrorCode::none) {
-        co_return std::unexpected(failure_of(error, in_quotes(group)));
-    }
+    const ErrorCode error = error_of(answer.message);
+    if (error == ErrorCode::group_id_not_found) co_return PartitionOffsets();
+    CLI_CO_CHECK(check_group_error(error, group));
     PartitionOffsets offsets;
     std::optional<Failure> failure;
     const auto take = [&](const auto& topics) {
@@ -200,10 +201,7 @@ Task<Outcome<PartitionErrors>> GroupClient::delete_offsets(std::string group, To
     fill_topics(request.topics, partitions, [](auto&, const auto&) {});
     const auto error_of = [](const protocol::OffsetDeleteResponse& response) { return response.error_code; };
     CLI_CO_TRY(answer, co_await coordinators_.ask(group, request, error_of));
-    if (answer->error_code == ErrorCode::group_id_not_found)
-        co_return std::unexpected(failure_of(answer->error_code, in_quotes(group), Text("there is no such group")));
-    if (answer->error_code != ErrorCode::none)
-        co_return std::unexpected(failure_of(answer->error_code, in_quotes(group)));
+    CLI_CO_CHECK(check_group_error(answer->error_code, group));
     co_return errors_of(answer->topics);
 }
 
@@ -214,11 +212,7 @@ Task<Outcome<>> GroupClient::remove(std::string group) {
         return response.results.empty() ? ErrorCode::unknown_server_error : response.results.front().error_code;
     };
     CLI_CO_TRY(answer, co_await coordinators_.ask(group, request, error_of));
-    const ErrorCode error = error_of(answer.message);
-    if (error == ErrorCode::group_id_not_found)
-        co_return std::unexpected(failure_of(error, in_quotes(group), Text("there is no such group")));
-    if (error != ErrorCode::none) co_return std::unexpected(failure_of(error, in_quotes(group)));
-    co_return Outcome<>();
+    co_return check_group_error(error_of(answer.message), group);
 }
 
 }  // namespace moldau::cli

@@ -69,8 +69,7 @@ Task<Outcome<ShareOffsets>> GroupClient::share_offsets(std::string group) {
         return is_of_leader ? ErrorCode::coordinator_not_available : error;
     };
     CLI_CO_TRY(answer, co_await coordinators_.ask(group, request, error_for_retry));
-    if (const ErrorCode error = error_of(answer.message); error != ErrorCode::none)
-        co_return std::unexpected(failure_of(error, share_group_name(group)));
+    CLI_CO_CHECK(check_error(error_of(answer.message), share_group_name(group)));
     ShareOffsets offsets;
     for (const auto& topic : answer->groups.front().topics) {
         for (const auto& partition : topic.partitions) {
@@ -92,8 +91,7 @@ Task<Outcome<PartitionErrors>> GroupClient::alter_share_offsets(std::string grou
     }
     const auto error_of = [](const protocol::AlterShareGroupOffsetsResponse& response) { return response.error_code; };
     CLI_CO_TRY(answer, co_await coordinators_.ask(group, request, error_of));
-    if (answer->error_code != ErrorCode::none)
-        co_return std::unexpected(failure_of(answer->error_code, share_group_name(group), answer->error_message));
+    CLI_CO_CHECK(check_error(answer->error_code, share_group_name(group), answer->error_message));
     PartitionErrors errors;
     for (const auto& topic : answer->responses)
         for (const auto& partition : topic.partitions)
@@ -124,8 +122,7 @@ Task<Outcome<PartitionErrors>> GroupClient::delete_share_offsets(std::string gro
     for (const std::string& topic : topics_of(partitions)) request.topics.push_back({Text(topic)});
     const auto error_of = [](const protocol::DeleteShareGroupOffsetsResponse& response) { return response.error_code; };
     CLI_CO_TRY(answer, co_await coordinators_.ask(group, request, error_of));
-    if (answer->error_code != ErrorCode::none)
-        co_return std::unexpected(failure_of(answer->error_code, share_group_name(group), answer->error_message));
+    CLI_CO_CHECK(check_error(answer->error_code, share_group_name(group), answer->error_message));
     PartitionErrors errors;
     for (const auto& topic : answer->responses)
         for (const TopicPartition& partition : partitions)

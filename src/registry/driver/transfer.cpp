@@ -31,8 +31,7 @@ Task<client::Outcome<Position>> find_position(client::Session& session) {
     MOLDAU_CO_CHECK(co_await session.refresh(std::vector{name}));
     const client::TopicInfo* topic = session.topic(name);
     if (topic == nullptr || topic->error == protocol::ErrorCode::unknown_topic_or_partition) co_return Position();
-    if (topic->error != protocol::ErrorCode::none)
-        co_return std::unexpected(client::failure_of(topic->error, fmt::format("topic '{}'", name)));
+    MOLDAU_CO_CHECK(client::check_error(topic->error, fmt::format("topic '{}'", name)));
     const TopicId id = topic->id;
     MOLDAU_CO_TRY(end, co_await find_schemas_bound(session, client::latest_offset));
     co_return Position{id, end};
