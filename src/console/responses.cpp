@@ -67,10 +67,4 @@ Json& write_partition(Json& json, const client::TopicPartition& partition) {
     return json.field("topic", partition.topic).field("partition", partition.partition);
 }
 
-Json& write_nodes(Json& json, std::string_view name, const std::vector<NodeId>& nodes) {
-    json.key(name).begin_array();
-    for (const NodeId node : nodes) json.value(node.value());
-    return json.end_array();
-}
-
 }  // namespace moldau::console

@@ -25,6 +25,5 @@ std::string message_of(const client::Failure& failure);
 std::optional<std::string> offset_text(std::optional<Offset> offset);
 /// Writes the fields `topic` and `partition`.
 Json& write_partition(Json& json, const client::TopicPartition& partition);
-Json& write_nodes(Json& json, std::string_view name, const std::vector<NodeId>& nodes);
 
 }  // namespace moldau::console

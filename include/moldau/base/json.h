@@ -9,6 +9,7 @@
 #include <utility>
 
 #include <moldau/base/bytes.h>
+#include <moldau/base/strong.h>
 
 namespace moldau {
 
@@ -29,6 +30,7 @@ class Json {
     Json& value(T number) {
         return raw(std::to_string(number));
     }
+    Json& value(StrongType auto id) { return value(id.value()); }
     /// A value that is JSON already.
     Json& json(std::string_view text) { return raw(text); }
     Json& null() { return raw("null"); }
@@ -40,6 +42,13 @@ class Json {
     template <class T>
     Json& field(std::string_view name, const T& content) {
         return key(name).value(content);
+    }
+    /// Writes a member that is an array of plain values.
+    template <class Range>
+    Json& array_field(std::string_view name, Range&& elements) {
+        key(name).begin_array();
+        for (const auto& element : elements) value(element);
+        return end_array();
     }
     /// Bytes as text where they are UTF-8, else as base64 under the name with _base64 behind it.
     Json& bytes_field(std::string_view name, const std::optional<ByteView>& content);

@@ -62,10 +62,8 @@ void write_problems(Json& json, const std::vector<Problem>& problems) {
             .field("kind", problem.kind)
             .field("message", problem.message)
             .field("remedy", problem.remedy)
-            .key("nodes")
-            .begin_array();
-        for (const NodeId node : problem.nodes) json.value(node.value());
-        json.end_array().key("partitions").begin_array();
+            .array_field("nodes", problem.nodes);
+        json.key("partitions").begin_array();
         for (const TopicPartition& each : problem.partitions)
             json.begin_object().field("topic", each.topic).field("partition", each.partition).end_object();
         json.end_array().end_object();

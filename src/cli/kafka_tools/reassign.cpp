@@ -42,9 +42,8 @@ std::string assignment_json(const Assignment& assignment, const DirectoryStates&
     Json json;
     json.begin_object().field("version", 1).key("partitions").begin_array();
     for (const auto& [name, replicas] : assignment) {
-        json.begin_object().field("topic", name.topic).field("partition", name.partition).key("replicas").begin_array();
-        for (const NodeId id : replicas) json.value(id.value());
-        json.end_array().key("log_dirs").begin_array();
+        json.begin_object().field("topic", name.topic).field("partition", name.partition);
+        json.array_field("replicas", replicas).key("log_dirs").begin_array();
         for (const NodeId id : replicas) {
             const auto state = directories.find({id, name});
             json.value(state == directories.end() || state->second.current.empty() ? "any" : state->second.current);

@@ -81,9 +81,7 @@ void DumpWriter::list_field(std::string_view name, const std::vector<std::string
         add_text(name, fmt::format("[{}]", fmt::join(values, ",")));
         return;
     }
-    json_.key(json_name_of(name)).begin_array();
-    for (const std::string_view value : values) json_.value(value);
-    json_.end_array();
+    json_.array_field(json_name_of(name), values);
 }
 
 void DumpWriter::json_field(std::string_view name, std::string_view json, std::string_view separator) {

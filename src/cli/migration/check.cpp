@@ -68,11 +68,8 @@ std::string findings_text(const MigrationFindings& findings) {
 
 std::string findings_json(const MigrationFindings& findings) {
     Json json;
-    json.begin_object().key("obstacles").begin_array();
-    for (const std::string& each : findings.obstacles) json.value(each);
-    json.end_array().key("notes").begin_array();
-    for (const std::string& each : findings.notes) json.value(each);
-    return json.end_array().end_object().take() + "\n";
+    json.begin_object().array_field("obstacles", findings.obstacles).array_field("notes", findings.notes);
+    return json.end_object().take() + "\n";
 }
 
 }  // namespace

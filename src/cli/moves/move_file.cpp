@@ -48,12 +48,6 @@ Result<> add_target(const boost::json::value& entry, LogDirs log_dirs, Reassignm
     return paths == nullptr ? Result<>() : add_directories(*paths, name, log_dirs, targets);
 }
 
-void write_ids(Json& json, std::string_view name, const BrokerIds& ids) {
-    json.key(name).begin_array();
-    for (const NodeId id : ids) json.value(id.value());
-    json.end_array();
-}
-
 Result<Reassignment> parse_targets(std::string_view text, LogDirs log_dirs) {
     MOLDAU_TRY(decoded, decode_text(text, Charset::utf_8));
     MOLDAU_TRY(document, parse_json(decoded));
@@ -83,8 +77,7 @@ std::string move_file_of(const Moves& moves, const std::vector<DiskMove>& disk_m
     json.begin_object().field("version", 1).key("partitions").begin_array();
     for (const auto& [name, move] : moves) {
         json.begin_object().field("topic", name.topic).field("partition", name.partition);
-        write_ids(json, "replicas", move.to);
-        write_ids(json, "current_replicas", move.from);
+        json.array_field("replicas", move.to).array_field("current_replicas", move.from);
         json.field("size_bytes", move.size_bytes).end_object();
     }
     if (!disk_moves.empty()) json.end_array().key("disk_moves").begin_array();

@@ -94,9 +94,7 @@ class SchemaCommands {
     Outcome<> operator()(const SchemaDelete& asked) {
         MOLDAU_TRY(versions, registry_.remove(asked.subject, asked.version, asked.is_permanent));
         json_.begin_object().field("subject", asked.subject).field("permanent", asked.is_permanent);
-        json_.key("versions").begin_array();
-        for (const std::int32_t version : versions) json_.value(version);
-        json_.end_array().end_object();
+        json_.array_field("versions", versions).end_object();
         print(visible(fmt::format("Deleted version{} {} of '{}'{}.\n", versions.size() == 1 ? "" : "s",
                                   joined(versions), asked.subject,
                                   asked.is_permanent ? " permanently" : "; existing records stay readable")));

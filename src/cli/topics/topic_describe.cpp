@@ -20,12 +20,6 @@ std::string offline_text(const PartitionInfo& partition) {
     return partition.offline.empty() ? "-" : joined(partition.offline);
 }
 
-void write_nodes(Json& json, std::string_view name, const std::vector<NodeId>& nodes) {
-    json.key(name).begin_array();
-    for (const NodeId node : nodes) json.value(node.value());
-    json.end_array();
-}
-
 bool matches(const ReplicationFilters& filters, const ReplicationState& state) {
     return (filters.under_replicated && state.is_under_replicated) || (filters.unavailable && state.is_unavailable) ||
            (filters.under_min_isr && state.is_under_min_isr) || (filters.at_min_isr && state.is_at_min_isr);
@@ -113,9 +107,9 @@ class Output {
                 .field("partition", index)
                 .field("leader", info.leader.value())
                 .field("leader_epoch", info.leader_epoch.value());
-            write_nodes(json_, "replicas", info.replicas);
-            write_nodes(json_, "in_sync_replicas", info.isr);
-            write_nodes(json_, "offline_replicas", info.offline);
+            json_.array_field("replicas", info.replicas);
+            json_.array_field("in_sync_replicas", info.isr);
+            json_.array_field("offline_replicas", info.offline);
             json_.field("state", state.name()).end_object();
         }
         json_.end_array().end_object();

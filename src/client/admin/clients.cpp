@@ -56,19 +56,14 @@ Task<Outcome<ConnectedClients>> fetch_clients(Session& session) {
 }
 
 Json& write_clients(Json& json, const std::vector<ConnectedClient>& clients) {
-    const auto write_topics = [&json](std::string_view name, const std::set<std::string>& topics) {
-        json.key(name).begin_array();
-        for (const std::string& topic : topics) json.value(topic);
-        json.end_array();
-    };
     json.begin_array();
     for (const ConnectedClient& client : clients) {
         json.begin_object().field("user", client.principal).field("address", client.host);
         json.field("client_id", client.client_id).field("software", client.software).field("version", client.version);
         json.field("connections", client.connections).field("throttled", client.is_throttled);
         json.field("write_bytes_per_second", client.write_rate).field("read_bytes_per_second", client.read_rate);
-        write_topics("writes", client.written_topics);
-        write_topics("reads", client.read_topics);
+        json.array_field("writes", client.written_topics);
+        json.array_field("reads", client.read_topics);
         json.end_object();
     }
     return json.end_array();

@@ -72,7 +72,7 @@ void write_directories(Json& json, const protocol::DescribeLogDirsResponse& resp
 void write_finding(Json& json, const client::Problem& problem, bool is_notice) {
     json.begin_object().field("kind", problem.kind).field("is_notice", is_notice).field("message", problem.message);
     json.field("remedy", problem.remedy).field("partition_count", problem.partitions.size());
-    write_nodes(json, "nodes", problem.nodes).key("partitions").begin_array();
+    json.array_field("nodes", problem.nodes).key("partitions").begin_array();
     std::size_t written = 0;
     for (const bool is_internal : {false, true})
         for (const auto& partition : problem.partitions)

@@ -11,12 +11,6 @@
 namespace moldau::console {
 namespace {
 
-void write_texts(Json& json, std::string_view name, const std::vector<std::string>& texts) {
-    json.key(name).begin_array();
-    for (const std::string& text : texts) json.value(text);
-    json.end_array();
-}
-
 void write_member(Json& json, const client::MemberInfo& member) {
     json.begin_object().field("id", member.id).field("instance", member.instance_id);
     json.field("client", member.client_id).field("host", member.host);
@@ -24,8 +18,8 @@ void write_member(Json& json, const client::MemberInfo& member) {
     if (member.consumer && member.consumer->target != member.partitions)
         json.field("target", client::to_text(member.consumer->target));
     if (member.streams) {
-        write_texts(json, "active_tasks", member.streams->active_tasks);
-        write_texts(json, "standby_tasks", member.streams->standby_tasks);
+        json.array_field("active_tasks", member.streams->active_tasks);
+        json.array_field("standby_tasks", member.streams->standby_tasks);
     }
     json.end_object();
 }

@@ -16,7 +16,7 @@ namespace {
 using client::MoveTargets;
 
 Json& write_move(Json& json, const client::TopicPartition& partition, const client::Move& move) {
-    write_nodes(write_nodes(write_partition(json, partition), "from", move.from), "to", move.to);
+    write_partition(json, partition).array_field("from", move.from).array_field("to", move.to);
     return json.field("bytes", move.size_bytes * static_cast<std::int64_t>(move.added().size()));
 }
 

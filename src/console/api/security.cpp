@@ -122,9 +122,7 @@ Reply add_acls(Call& call) {
     const client::AclChanges changes = co_await client::add_acls(call.session, acls);
     if (changes.failure) co_return std::unexpected(*changes.failure);
     Json json;
-    json.begin_object().key("warnings").begin_array();
-    for (const std::string& warning : client::pattern_warnings(acls)) json.value(warning);
-    co_return json_response(json.end_array().end_object());
+    co_return json_response(json.begin_object().array_field("warnings", client::pattern_warnings(acls)).end_object());
 }
 
 Reply delete_acls(Call& call) {

@@ -136,7 +136,8 @@ Reply get_topic(Call& call) {
     for (const auto& [index, info] : cluster.topics.at(name).partitions) {
         const client::TopicPartition partition{name, index};
         json.begin_object().field("partition", index).field("leader", info.leader.value());
-        write_nodes(write_nodes(json, "replicas", info.replicas), "in_sync", info.isr)
+        json.array_field("replicas", info.replicas)
+            .array_field("in_sync", info.isr)
             .field("state", client::replication_state(cluster, logs.targets, partition, info).name())
             .field("problem", logs.health ? logs.health->kind_of(partition) : std::nullopt)
             .field("start", offset_text(value_at(logs.starts, partition)))

@@ -44,9 +44,7 @@ Change verdict(const Call& call, const std::vector<std::string>& reasons) {
     Json json;
     json.begin_object().field("is_compatible", reasons.empty());
     if (call.flag("verbose")) {
-        json.key("messages").begin_array();
-        for (const std::string& reason : reasons) json.value(reason);
-        json.end_array();
+        json.array_field("messages", reasons);
     }
     return {json.end_object().take()};
 }

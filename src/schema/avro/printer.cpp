@@ -128,9 +128,7 @@ class Printer {
     void print_aliases(std::vector<std::string> aliases) {
         if (aliases.empty()) return;
         if (order_ != Order::as_written) std::ranges::sort(aliases);
-        out_.key("aliases").begin_array();
-        for (const std::string& alias : aliases) out_.value(alias);
-        out_.end_array();
+        out_.array_field("aliases", aliases);
     }
 
     void print_others(const JsonNode& node, std::initializer_list<std::string_view> printed) {
