@@ -353,8 +353,7 @@ Task<Outcome<>> Session::fetch_metadata(const std::optional<std::vector<std::str
 }
 
 const TopicInfo* Session::topic(const std::string& name) const {
-    const auto found = cluster_.topics.find(name);
-    return found == cluster_.topics.end() ? nullptr : &found->second;
+    return find_value(cluster_.topics, name);
 }
 
 NodeId Session::leader_of(const std::string& topic_name, std::int32_t partition) const {

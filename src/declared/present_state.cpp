@@ -80,9 +80,7 @@ bool note_mirror(const protocol::DescribeConfigsResponse::DescribeConfigsResult&
 /// ordinary one.
 Task<Outcome<>> mark_mirrored_topics(Session& session, std::map<std::string, TopicState>& topics) {
     namespace mirror_keys = metadata::mirror_keys;
-    std::vector<std::string> names;
-    names.reserve(topics.size());
-    for (const auto& [name, topic] : topics) names.push_back(name);
+    std::vector<std::string> names = keys_of(topics);
     for (const bool reads_all_keys : {false, true}) {
         std::vector<std::string_view> keys;
         if (!reads_all_keys) keys = {mirror_keys::name, mirror_keys::state};

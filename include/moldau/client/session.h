@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include <moldau/base/find_value.h>
 #include <moldau/base/ids.h>
 #include <moldau/client/connection.h>
 #include <moldau/client/failure.h>

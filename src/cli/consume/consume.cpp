@@ -31,10 +31,7 @@ Task<Outcome<std::vector<std::int32_t>>> find_partitions(Session& session, const
     for (const std::int32_t index : asked.partitions)
         if (!topic->partitions.contains(index))
             co_return no_such_partition(asked.topic, index, topic->partitions.size());
-    std::vector<std::int32_t> partitions = asked.partitions;
-    if (partitions.empty())
-        for (const auto& [index, partition] : topic->partitions) partitions.push_back(index);
-    co_return partitions;
+    co_return asked.partitions.empty() ? keys_of(topic->partitions) : asked.partitions;
 }
 
 Result<RecordFormat> format_of(const Consume& asked) {

@@ -115,8 +115,7 @@ ToolTask set_tool_throttles(const Context& context, const ReassignExecute& asked
 
 /// Requires: the session knows the brokers.
 ToolTask clear_tool_throttles(const Context& context, const Assignment& wanted) {
-    const auto ids = std::views::keys(context.session.cluster().brokers);
-    const BrokerIds brokers(ids.begin(), ids.end());
+    const BrokerIds brokers = keys_of(context.session.cluster().brokers);
     const std::vector<std::string> topics = topics_in(wanted);
     context.print(fmt::format("Clearing broker-level throttles on broker{} {}\n", plural_ending(brokers.size()),
                               joined(brokers)));

@@ -68,8 +68,7 @@ runtime::Task<Outcome<DirectoryStates>> fetch_directory_states(Session& session,
 }
 
 runtime::Task<Outcome<DirectoryStates>> fetch_directory_states(Session& session, const ReplicaDirectories& targets) {
-    const auto replicas = std::views::keys(targets);
-    return fetch_directory_states(session, std::vector<BrokerReplica>(replicas.begin(), replicas.end()));
+    return fetch_directory_states(session, keys_of(targets));
 }
 
 ToolTask start_tool_directory_moves(const Context& context, ReplicaDirectories targets, runtime::Duration timeout) {

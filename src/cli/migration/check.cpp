@@ -48,8 +48,7 @@ Task<Outcome<MigrationFacts>> gather_facts(const Context& context) {
     CLI_CO_CHECK(co_await refresh_all_topics(session));
     facts.cluster = session.cluster();
     CLI_CO_CHECK(co_await read_broker_files(session, facts));
-    std::vector<std::string> topics;
-    for (const auto& [name, topic] : facts.cluster.topics) topics.push_back(name);
+    const std::vector<std::string> topics = keys_of(facts.cluster.topics);
     CLI_CO_TRY(tiered, co_await find_tiered_topics(session, topics));
     facts.tiered_topics = std::move(tiered);
     CLI_CO_TRY(targets, co_await fetch_replication_targets(session, topics));

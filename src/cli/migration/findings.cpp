@@ -89,9 +89,7 @@ void judge_tiering(const MigrationFacts& facts, MigrationFindings& findings) {
 }
 
 std::size_t required_in_sync(const ReplicationTargets& targets, const std::string& topic, std::size_t replicas) {
-    const auto found = targets.min_insync_replicas.find(topic);
-    const std::size_t configured = found == targets.min_insync_replicas.end() ? 1 : found->second;
-    return std::min(configured, replicas);
+    return std::min<std::size_t>(value_at(targets.min_insync_replicas, topic).value_or(1), replicas);
 }
 
 void judge_replication(const MigrationFacts& facts, MigrationFindings& findings) {

@@ -55,9 +55,7 @@ Task<Outcome<NodeStatuses>> survey_nodes(const Session& origin) {
     CLI_CO_TRY(brokers, co_await fetch_brokers(*session));
     CLI_CO_CHECK(co_await refresh_all_topics(*session));
     const ClusterInfo cluster = session->cluster();
-    std::vector<std::string> topics;
-    for (const auto& [name, topic] : cluster.topics) topics.push_back(name);
-    CLI_CO_TRY(targets, co_await fetch_replication_targets(*session, std::move(topics)));
+    CLI_CO_TRY(targets, co_await fetch_replication_targets(*session, keys_of(cluster.topics)));
 
     NodeStatuses nodes;
     const std::set<NodeId> lagging = find_lagging_brokers(cluster);

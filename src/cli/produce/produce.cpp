@@ -25,11 +25,9 @@ Task<Outcome<std::vector<std::int32_t>>> find_partitions(Session& session, const
                          fmt::format("topic '{0}' does not exist; 'moldau topic create {0}' creates it", asked.topic));
     if (topic->error != ErrorCode::none)
         co_return std::unexpected(failure_of(topic->error, fmt::format("topic '{}'", asked.topic)));
-    const auto indexes = std::views::keys(topic->partitions);
-    std::vector<std::int32_t> partitions(indexes.begin(), indexes.end());
     if (asked.partition && !topic->partitions.contains(*asked.partition))
-        co_return no_such_partition(asked.topic, *asked.partition, partitions.size());
-    co_return partitions;
+        co_return no_such_partition(asked.topic, *asked.partition, topic->partitions.size());
+    co_return keys_of(topic->partitions);
 }
 
 ExitCode report_end(const Context& context, const Producer& producer, const InputPump& pump) {

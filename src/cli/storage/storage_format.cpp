@@ -83,13 +83,9 @@ Outcome<std::vector<std::string>> choose_directories(const std::vector<LogDirect
             chosen.push_back(directory.path);
             continue;
         }
-        const auto found_of = [&directory](std::string_view key, const std::string& otherwise) {
-            const auto found = directory.meta->find(key);
-            return found == directory.meta->end() ? otherwise : found->second;
-        };
         const std::string self = std::to_string(node.node_id.value());
-        const std::string owner = found_of("node.id", self);
-        const std::string cluster = found_of("cluster.id", asked.cluster_id);
+        const std::string owner = property_of(*directory.meta, "node.id", self);
+        const std::string cluster = property_of(*directory.meta, "cluster.id", asked.cluster_id);
         if (owner != self)
             return failed(FailureKind::other,
                           fmt::format("Invalid node.id in: {}/meta.properties. Expected {}, but read {}. The directory "

@@ -60,9 +60,7 @@ Outcome<std::vector<NodeId>> brokers_to_ask(const Session& session, const TopicS
                                       id));
         brokers.emplace_back(id);
     }
-    if (asked.brokers.empty())
-        for (const auto& [id, broker] : session.cluster().brokers) brokers.push_back(id);
-    return brokers;
+    return brokers.empty() ? keys_of(session.cluster().brokers) : brokers;
 }
 
 struct TopicTotal {

@@ -33,9 +33,7 @@ Task<Outcome<std::vector<LagRow>>> fetch_lag_rows(Session& session, GroupClient&
         ends = std::move(found);
     }
     std::vector<LagRow> rows = lag_rows(group, committed, ends);
-    for (LagRow& row : rows)
-        if (const auto lag = of_shares.lags.find(row.partition); lag != of_shares.lags.end())
-            row.share_lag = lag->second;
+    for (LagRow& row : rows) row.share_lag = value_at(of_shares.lags, row.partition);
     TopicPartitionSet lagging;
     for (LagRow& row : rows) {
         if (const auto epoch = epochs.find(row.partition); epoch != epochs.end()) row.leader_epoch = epoch->second;
@@ -44,8 +42,7 @@ Task<Outcome<std::vector<LagRow>>> fetch_lag_rows(Session& session, GroupClient&
     }
     if (lagging.empty()) co_return rows;
     CLI_CO_TRY(starts, co_await log_offsets(session, lagging, earliest_offset, groups.outage()));
-    for (LagRow& row : rows)
-        if (const auto start = starts.find(row.partition); start != starts.end()) row.log_start = start->second;
+    for (LagRow& row : rows) row.log_start = value_at(starts, row.partition);
     co_return rows;
 }
 

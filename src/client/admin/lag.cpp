@@ -1,15 +1,7 @@
+#include <moldau/base/find_value.h>
 #include <moldau/client/admin/lag.h>
 
 namespace moldau::cli {
-
-namespace {
-
-std::optional<Offset> offset_in(const PartitionOffsets& offsets, const TopicPartition& partition) {
-    const auto found = offsets.find(partition);
-    return found == offsets.end() ? std::nullopt : std::optional(found->second);
-}
-
-}  // namespace
 
 std::optional<std::int64_t> LagRow::offset_lag() const {
     if (share_lag) return share_lag;
@@ -34,7 +26,7 @@ std::vector<LagRow> lag_rows(const GroupInfo& group, const PartitionOffsets& com
         if (!readers.contains(partition)) readers.emplace(partition, nullptr);
     std::vector<LagRow> rows;
     for (const auto& [partition, member] : readers)
-        rows.push_back({partition, offset_in(committed, partition), offset_in(log_ends, partition), member});
+        rows.push_back({partition, value_at(committed, partition), value_at(log_ends, partition), member});
     return rows;
 }
 

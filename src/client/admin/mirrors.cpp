@@ -46,8 +46,7 @@ Task<Outcome<std::vector<NodeId>>> brokers_for_mirrors(Session& session) {
     CLI_CO_CHECK(co_await session.refresh(std::vector<std::string>()));
     if (!session.offers(protocol::DescribeMirrorsRequest::api_key))
         co_return failed(FailureKind::other, "the broker is Apache Kafka or a Moldau without mirrors");
-    std::vector<NodeId> brokers;
-    for (const auto& [id, broker] : session.cluster().brokers) brokers.push_back(id);
+    const std::vector<NodeId> brokers = keys_of(session.cluster().brokers);
     if (brokers.empty()) co_return std::unexpected(Failure{FailureKind::other, "no broker is active", true});
     co_return brokers;
 }

@@ -62,8 +62,7 @@ std::optional<Problem> find_unreplicated_topics(const ClusterState& state, bool 
     for (const auto& [topic, info] : state.metadata.topics) {
         const bool has_own_kind = topic == "__consumer_offsets" || topic == "__transaction_state";
         if (has_own_kind && state.brokers.by_id.size() > 2) continue;
-        const auto minimum = state.targets.min_insync_replicas.find(topic);
-        const bool is_accepted = minimum != state.targets.min_insync_replicas.end() && minimum->second == 1;
+        const bool is_accepted = value_at(state.targets.min_insync_replicas, topic) == 1;
         if (is_accepted == are_unaccepted) continue;
         for (const auto& [index, partition] : info.partitions) {
             if (partition.replicas.size() != 1) continue;

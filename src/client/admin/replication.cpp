@@ -86,11 +86,9 @@ Task<Outcome<ReplicationTargets>> fetch_replication_targets(Session& session, st
 }
 
 Task<ReplicationTargets> fetch_move_targets(Session& session) {
-    std::vector<std::string> topics;
-    for (const auto& [name, topic] : session.cluster().topics) topics.push_back(name);
     ReplicationTargets targets;
     co_await find_silent_brokers(session, targets);
-    if (lacks_replicas(session, topics)) co_await fetch_adding_replicas(session, targets);
+    if (lacks_replicas(session, keys_of(session.cluster().topics))) co_await fetch_adding_replicas(session, targets);
     co_return targets;
 }
 
@@ -103,11 +101,8 @@ std::string_view ReplicationState::name() const {
 
 ReplicationState replication_state(const ClusterInfo& cluster, const ReplicationTargets& targets,
                                    const TopicPartition& name, const PartitionInfo& partition) {
-    const auto min_isr = targets.min_insync_replicas.find(name.topic);
-    const auto adding = targets.adding_replicas.find(name);
-    const std::size_t wanted =
-        min_isr == targets.min_insync_replicas.end() ? 1 : static_cast<std::size_t>(min_isr->second);
-    const std::size_t added = adding == targets.adding_replicas.end() ? 0 : adding->second;
+    const auto wanted = static_cast<std::size_t>(value_at(targets.min_insync_replicas, name.topic).value_or(1));
+    const std::size_t added = value_at(targets.adding_replicas, name).value_or(0);
     const bool has_files = std::ranges::count(partition.offline, partition.leader) == 0;
     const auto is_silent = [&targets](NodeId broker) { return targets.silent_brokers.contains(broker); };
     const std::size_t in_sync =

@@ -78,10 +78,7 @@ runtime::Task<Outcome<std::vector<std::int32_t>>> find_partition_indexes(Session
     const ErrorCode error = info == nullptr ? ErrorCode::unknown_topic_or_partition : info->error;
     if (error != ErrorCode::none) co_return std::unexpected(failure_of(error, fmt::format("topic '{}'", topic)));
     if (only && !info->partitions.contains(*only)) co_return no_such_partition(topic, *only, info->partitions.size());
-    std::vector<std::int32_t> indexes;
-    for (const auto& [index, partition] : info->partitions)
-        if (!only || index == *only) indexes.push_back(index);
-    co_return indexes;
+    co_return only ? std::vector{*only} : keys_of(info->partitions);
 }
 
 runtime::Task<Outcome<Offset>> produce_batch(Session& session, TopicPartition partition, ByteView batch,

@@ -230,10 +230,7 @@ Task<Outcome<>> survey_topics(Session& session, ClusterState& state) {
     CLI_CO_CHECK(co_await session.refresh(std::nullopt));
     state.metadata = session.cluster();
     state.all_topics = co_await check_no_topic_is_hidden(session);
-    std::vector<std::string> names;
-    names.reserve(state.metadata.topics.size());
-    for (const auto& [name, topic] : state.metadata.topics) names.push_back(name);
-    Outcome<ReplicationTargets> targets = co_await fetch_replication_targets(session, std::move(names));
+    Outcome<ReplicationTargets> targets = co_await fetch_replication_targets(session, keys_of(state.metadata.topics));
     if (!targets && targets.error().code == FailureKind::denied)
         targets.error().message += ". The health check needs DescribeConfigs on all topics";
     if (!targets) co_return std::unexpected(std::move(targets).error());

@@ -38,10 +38,8 @@ Task<Outcome<std::vector<ListedTransaction>>> TransactionClient::list(Transactio
 Task<Outcome<std::vector<ListedTransaction>>> TransactionClient::list_once(
     const protocol::ListTransactionsRequest& request, std::int16_t min_version) {
     CLI_CO_CHECK(co_await coordinators_.refresh_brokers());
-    std::vector<NodeId> nodes;
-    for (const auto& [node, broker] : session_.cluster().brokers) nodes.push_back(node);
     std::vector<ListedTransaction> listed;
-    for (const NodeId node : nodes) {
+    for (const NodeId node : keys_of(session_.cluster().brokers)) {
         CLI_CO_TRY(answer, co_await session_.ask(request, fmt::format("the transactions of broker {}", node),
                                                  {.node = node, .min_version = min_version}));
         if (!answer->unknown_state_filters.empty())

@@ -72,10 +72,8 @@ Task<Outcome<std::vector<ListedGroup>>> GroupClient::list(std::vector<std::strin
 
 Task<Outcome<std::vector<ListedGroup>>> GroupClient::list_once(const protocol::ListGroupsRequest& request) {
     CLI_CO_CHECK(co_await coordinators_.refresh_brokers());
-    std::vector<NodeId> nodes;
-    for (const auto& [node, broker] : session_.cluster().brokers) nodes.push_back(node);
     std::map<std::string, ListedGroup> groups;
-    for (const NodeId node : nodes) {
+    for (const NodeId node : keys_of(session_.cluster().brokers)) {
         CLI_CO_TRY(answer,
                    co_await session_.ask(request, fmt::format("the groups of broker {}", node), {.node = node}));
         for (const auto& group : answer->groups)

@@ -44,10 +44,4 @@ struct WrittenBytes {
 runtime::Task<std::optional<WrittenBytes>> read_written_bytes(client::Session& session,
                                                               const client::TopicPartitionSet& partitions);
 
-template <class Map>
-std::optional<typename Map::mapped_type> value_at(const Map& map, const typename Map::key_type& key) {
-    const auto found = map.find(key);
-    return found == map.end() ? std::nullopt : std::optional(found->second);
-}
-
 }  // namespace moldau::console
