@@ -13,6 +13,7 @@
 
 #include <moldau/base/ids.h>
 #include <moldau/client/namespaces.h>
+#include <moldau/protocol/text.h>
 
 namespace moldau::cli {
 
@@ -31,6 +32,19 @@ inline std::vector<std::string> topics_of(const TopicPartitionSet& partitions) {
     for (const auto& [topic, index] : partitions)
         if (topics.empty() || topics.back() != topic) topics.push_back(topic);
     return topics;
+}
+
+/// Returns the last of a request's `topics` if it has this name, and otherwise adds one, which borrows `name`.
+template <class Topic>
+Topic& topic_entry(std::vector<Topic>& topics, const std::string& name) {
+    const auto name_of = [](Topic& topic) -> protocol::Text& {
+        if constexpr (requires { topic.name; })
+            return topic.name;
+        else
+            return topic.topic;
+    };
+    if (topics.empty() || name_of(topics.back()) != name) name_of(topics.emplace_back()) = protocol::Text::borrow(name);
+    return topics.back();
 }
 
 inline std::string to_text(const TopicPartition& partition) {

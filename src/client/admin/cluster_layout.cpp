@@ -49,11 +49,8 @@ Task<Outcome<Answer<protocol::DescribeLogDirsResponse>>> describe_log_directorie
     if (partitions == nullptr) {
         request.topics.reset();
     } else {
-        for (const TopicPartition& name : *partitions) {
-            if (request.topics->empty() || request.topics->back().topic != name.topic)
-                request.topics->emplace_back().topic = protocol::Text::borrow(name.topic);
-            request.topics->back().partitions.emplace_back(name.partition);
-        }
+        for (const auto& [topic, index] : *partitions)
+            topic_entry(*request.topics, topic).partitions.emplace_back(index);
     }
     co_return co_await session.ask(request, fmt::format("the disks of broker {}", broker), {.node = broker});
 }

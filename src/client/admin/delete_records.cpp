@@ -20,9 +20,7 @@ Task<void> ask(Session& session, NodeId leader, PartitionOffsets& wanted, Failur
     for (const auto& [partition, offset] : wanted) {
         if (session.leader_of(partition.topic, partition.partition) != leader) continue;
         asked.push_back(partition);
-        if (request.topics.empty() || request.topics.back().name != partition.topic)
-            request.topics.emplace_back().name = protocol::Text::borrow(partition.topic);
-        auto& added = request.topics.back().partitions.emplace_back();
+        auto& added = topic_entry(request.topics, partition.topic).partitions.emplace_back();
         added.partition_index = PartitionIndex(partition.partition);
         added.offset = offset;
     }

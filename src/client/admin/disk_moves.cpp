@@ -47,11 +47,7 @@ Task<Outcome<>> move_to_disk(Session& session, NodeId broker, TopicPartitionSet 
     protocol::AlterReplicaLogDirsRequest request;
     auto& target = request.dirs.emplace_back();
     target.path = protocol::Text::borrow(directory);
-    for (const TopicPartition& name : names) {
-        if (target.topics.empty() || target.topics.back().name != name.topic)
-            target.topics.emplace_back().name = protocol::Text::borrow(name.topic);
-        target.topics.back().partitions.emplace_back(name.partition);
-    }
+    for (const auto& [topic, index] : names) topic_entry(target.topics, topic).partitions.emplace_back(index);
     CLI_CO_TRY(answer, co_await session.call(request, {.node = broker}));
     for (const auto& topic : answer->results)
         for (const auto& each : topic.partitions)

@@ -28,9 +28,7 @@ Task<Outcome<PartitionRefusals>> change_moves(Session& session, const Moves& mov
         options.min_version = request.allow_replication_factor_change ? 0 : 1;
         for (std::size_t count = 0; next != moves.end() && count < partitions_per_request; ++next, ++count) {
             const auto& [name, move] = *next;
-            if (request.topics.empty() || request.topics.back().name != name.topic)
-                request.topics.emplace_back().name = protocol::Text::borrow(name.topic);
-            auto& partition = request.topics.back().partitions.emplace_back();
+            auto& partition = topic_entry(request.topics, name.topic).partitions.emplace_back();
             partition.partition_index = PartitionIndex(name.partition);
             if (change != MoveChange::cancel) partition.replicas = move.to;
         }
@@ -50,11 +48,8 @@ Task<Outcome<PartitionRefusals>> elect_leaders(Session& session, const TopicPart
         protocol::ElectLeadersRequest request;
         request.election_type = static_cast<std::int8_t>(election);
         auto& topics = request.topic_partitions.emplace();
-        for (std::size_t count = 0; next != partitions.end() && count < partitions_per_request; ++next, ++count) {
-            if (topics.empty() || topics.back().topic != next->topic)
-                topics.emplace_back().topic = protocol::Text::borrow(next->topic);
-            topics.back().partitions.emplace_back(next->partition);
-        }
+        for (std::size_t count = 0; next != partitions.end() && count < partitions_per_request; ++next, ++count)
+            topic_entry(topics, next->topic).partitions.emplace_back(next->partition);
         CLI_CO_TRY(answer, co_await session.ask(request, "the election", {.min_version = 1}));
         for (const auto& topic : answer->replica_election_results)
             for (const auto& each : topic.partition_result)

@@ -8,7 +8,6 @@
 namespace moldau::client {
 
 using protocol::ErrorCode;
-using protocol::Text;
 using runtime::Task;
 
 namespace {
@@ -72,16 +71,6 @@ Task<Outcome<>> ask_until_answered(Session& session, TopicPartitionSet left, std
     co_return Outcome<>();
 }
 
-protocol::DescribeProducersRequest request_for(const TopicPartitionSet& partitions) {
-    protocol::DescribeProducersRequest request;
-    for (const auto& [topic, index] : partitions) {
-        if (request.topics.empty() || request.topics.back().name != topic)
-            request.topics.emplace_back().name = Text::borrow(topic);
-        request.topics.back().partition_indexes.emplace_back(index);
-    }
-    return request;
-}
-
 PartitionProducer producer_of(const protocol::DescribeProducersResponse::ProducerState& state) {
     PartitionProducer producer{.id = state.producer_id,
                                .epoch = state.producer_epoch,
@@ -103,7 +92,9 @@ Failure final_if_chosen(Failure failure, ErrorCode error, const std::optional<No
 /// Asks one broker. Adds what it told to `found`, and removes that from `left`.
 Task<Outcome<>> describe_at(Session& session, const Share& share, const std::optional<NodeId>& replica,
                             bool only_in_transaction, PartitionProducers& found, TopicPartitionSet& left) {
-    protocol::DescribeProducersRequest request = request_for(share.partitions);
+    protocol::DescribeProducersRequest request;
+    for (const auto& [topic, index] : share.partitions)
+        topic_entry(request.topics, topic).partition_indexes.emplace_back(index);
     request.only_in_transaction = only_in_transaction;
     CallOptions options;
     options.node = share.node;
@@ -172,9 +163,7 @@ Task<Outcome<>> write_abort_marker(Session& session, TopicPartition partition, M
     marker.producer_epoch = owner.producer_epoch;
     marker.coordinator_epoch = owner.coordinator_epoch;
     marker.transaction_result = false;
-    auto& topic = marker.topics.emplace_back();
-    topic.name = Text::borrow(partition.topic);
-    topic.partition_indexes.emplace_back(partition.partition);
+    topic_entry(marker.topics, partition.topic).partition_indexes.emplace_back(partition.partition);
     const auto ask = [&](const Share& share, TopicPartitionSet& left) {
         return write_at(session, share, request, left);
     };

@@ -37,11 +37,8 @@ std::optional<TopicPartitionSet> read_assignment(ByteView bytes) {
 
 Bytes write_assignment(const TopicPartitionSet& partitions) {
     protocol::ConsumerProtocolAssignment assignment;
-    auto& topics = assignment.assigned_partitions;
-    for (const auto& [topic, index] : partitions) {
-        if (topics.empty() || topics.back().topic != topic) topics.emplace_back().topic = protocol::Text(topic);
-        topics.back().partitions.emplace_back(index);
-    }
+    for (const auto& [topic, index] : partitions)
+        topic_entry(assignment.assigned_partitions, topic).partitions.emplace_back(index);
     return write_message(assignment);
 }
 

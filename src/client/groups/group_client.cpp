@@ -30,24 +30,6 @@ Outcome<> check_group_error(ErrorCode error, const std::string& group) {
     return check_error(error, in_quotes(group));
 }
 
-/// Topics with their partitions, as requests have them.
-template <class Topics, class Partitions, class Fill>
-void fill_topics(Topics& topics, const Partitions& partitions, Fill fill) {
-    for (const auto& entry : partitions) {
-        const TopicPartition* partition = nullptr;
-        if constexpr (requires { entry.first; }) {
-            partition = &entry.first;
-        } else {
-            partition = &entry;
-        }
-        if (topics.empty() || topics.back().name != partition->topic)
-            topics.emplace_back().name = Text::borrow(partition->topic);
-        auto& added = topics.back().partitions.emplace_back();
-        added.partition_index = PartitionIndex(partition->partition);
-        fill(added, entry);
-    }
-}
-
 template <class Topics>
 PartitionErrors errors_of(const Topics& topics) {
     PartitionErrors errors;
@@ -177,10 +159,12 @@ Task<Outcome<PartitionErrors>> GroupClient::commit(std::string group, Committer 
     request.group_id = Text::borrow(group);
     request.member_id = Text::borrow(committer.member_id);
     request.generation_id_or_member_epoch = committer.generation;
-    fill_topics(request.topics, offsets, [&metadata](auto& partition, const auto& entry) {
-        partition.committed_offset = entry.second;
-        partition.committed_metadata = Text::borrow(metadata[entry.first]);
-    });
+    for (const auto& [name, offset] : offsets) {
+        auto& partition = topic_entry(request.topics, name.topic).partitions.emplace_back();
+        partition.partition_index = PartitionIndex(name.partition);
+        partition.committed_offset = offset;
+        partition.committed_metadata = Text::borrow(metadata[name]);
+    }
     const auto error_of = [](const protocol::OffsetCommitResponse& response) {
         for (const auto& topic : response.topics)
             for (const auto& partition : topic.partitions)
@@ -196,7 +180,8 @@ Task<Outcome<PartitionErrors>> GroupClient::commit(std::string group, Committer 
 Task<Outcome<PartitionErrors>> GroupClient::delete_offsets(std::string group, TopicPartitionSet partitions) {
     protocol::OffsetDeleteRequest request;
     request.group_id = Text::borrow(group);
-    fill_topics(request.topics, partitions, [](auto&, const auto&) {});
+    for (const auto& [topic, index] : partitions)
+        topic_entry(request.topics, topic).partitions.push_back({PartitionIndex(index)});
     const auto error_of = [](const protocol::OffsetDeleteResponse& response) { return response.error_code; };
     CLI_CO_TRY(answer, co_await coordinators_.ask(group, request, error_of));
     CLI_CO_CHECK(check_group_error(answer->error_code, group));

@@ -26,9 +26,7 @@ protocol::ListOffsetsRequest request_for(const Session& session, const Query& qu
     request.timeout_ms = 30'000;
     for (const auto& [topic, index] : wanted) {
         if (session.leader_of(topic, index) != leader) continue;
-        if (request.topics.empty() || request.topics.back().name != topic)
-            request.topics.emplace_back().name = protocol::Text::borrow(topic);
-        auto& partition = request.topics.back().partitions.emplace_back();
+        auto& partition = topic_entry(request.topics, topic).partitions.emplace_back();
         partition.partition_index = PartitionIndex(index);
         partition.current_leader_epoch = session.topic(topic)->partitions.at(index).leader_epoch;
         partition.timestamp = query.time;
