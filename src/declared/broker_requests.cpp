@@ -9,7 +9,6 @@
 #include <moldau/config/rule_keys.h>
 #include <moldau/declared/broker_requests.h>
 #include <moldau/protocol/messages/alter_client_quotas.h>
-#include <moldau/protocol/messages/incremental_alter_configs.h>
 
 namespace moldau::declared {
 
@@ -252,13 +251,10 @@ class ChangeSender {
 
  private:
     static void add_resource(const SettingsChange& change, protocol::IncrementalAlterConfigsRequest& request) {
-        auto& resource = request.resources.emplace_back();
-        resource.resource_type = static_cast<std::int8_t>(change.entity.kind);
-        resource.resource_name = Text::borrow(change.entity.name);
-        constexpr std::int8_t set = 0;
-        constexpr std::int8_t erase = 1;
-        for (const auto& [name, setting] : change.set) resource.configs.push_back({name, set, Text(*setting.value)});
-        for (const std::string& name : change.removed) resource.configs.push_back({name, erase, std::nullopt});
+        ConfigChanges changes;
+        for (const auto& [name, setting] : change.set) changes.emplace_back(name, setting.value);
+        for (const std::string& name : change.removed) changes.emplace_back(name, std::nullopt);
+        add_changes(request, change.entity, changes);
     }
 
     static NewTopic new_topic(const TopicChange& change) {

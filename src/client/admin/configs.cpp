@@ -6,7 +6,6 @@
 #include <moldau/client/admin/quorum.h>
 #include <moldau/config/config_def.h>
 #include <moldau/config/rule_keys.h>
-#include <moldau/protocol/messages/incremental_alter_configs.h>
 
 namespace moldau::cli {
 
@@ -203,9 +202,15 @@ Task<Outcome<std::vector<UnknownKey>>> find_unknown_keys(Session& session, Confi
     co_return unknown;
 }
 
+void add_changes(protocol::IncrementalAlterConfigsRequest& request, const ConfigEntity& entity,
+                 const ConfigChanges& changes) {
+    enum Operation : std::int8_t { set = 0, erase = 1 };
+    auto& resource = request.resources.emplace_back(static_cast<std::int8_t>(entity.kind), entity.name);
+    for (const auto& [key, value] : changes) resource.configs.push_back({key, value ? set : erase, value});
+}
+
 Task<Outcome<>> change_configs(Session& session, ConfigEntity entity, KeyValues add, std::vector<std::string> remove,
                                bool dry_run) {
-    enum Operation : std::int8_t { set = 0, erase = 1 };
     CLI_CO_CHECK(co_await find_broker(session, entity));
     if (!remove.empty()) {
         CLI_CO_TRY(unknown, co_await find_unknown_keys(session, entity, remove));
@@ -213,21 +218,9 @@ Task<Outcome<>> change_configs(Session& session, ConfigEntity entity, KeyValues 
     }
     protocol::IncrementalAlterConfigsRequest request;
     request.validate_only = dry_run;
-    auto& resource = request.resources.emplace_back();
-    resource.resource_type = static_cast<std::int8_t>(entity.kind);
-    resource.resource_name = Text::borrow(entity.name);
-    for (const auto& [key, value] : add) {
-        auto& config = resource.configs.emplace_back();
-        config.name = Text::borrow(key);
-        config.config_operation = set;
-        config.value = Text::borrow(value);
-    }
-    for (const std::string& key : remove) {
-        auto& config = resource.configs.emplace_back();
-        config.name = Text::borrow(key);
-        config.config_operation = erase;
-        config.value.reset();
-    }
+    ConfigChanges changes(add.begin(), add.end());
+    for (const std::string& key : remove) changes.emplace_back(key, std::nullopt);
+    add_changes(request, entity, changes);
     CLI_CO_TRY(answer, co_await session.call(request, route(entity)));
     co_return check_results(answer->responses, name_of(entity));
 }

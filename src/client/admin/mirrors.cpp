@@ -3,7 +3,6 @@
 #include <moldau/client/admin/mirrors.h>
 #include <moldau/metadata/mirrors.h>
 #include <moldau/protocol/messages/describe_mirrors.h>
-#include <moldau/protocol/messages/incremental_alter_configs.h>
 #include <moldau/runtime/all.h>
 
 namespace moldau::client {
@@ -164,19 +163,6 @@ class MirrorReports {
     std::map<TopicId, const std::vector<LeaderEpoch>*> epochs_;
 };
 
-void add_mirror_resource(protocol::IncrementalAlterConfigsRequest& request, ConfigEntity::Kind kind,
-                         const std::string& name, const MirrorChanges& changes) {
-    auto& resource = request.resources.emplace_back();
-    resource.resource_type = static_cast<std::int8_t>(kind);
-    resource.resource_name = name;
-    for (const auto& [key, value] : changes) {
-        auto& config = resource.configs.emplace_back();
-        config.name = key;
-        config.config_operation = value ? 0 : 1;
-        config.value = value;
-    }
-}
-
 }  // namespace
 
 const MirrorPartition* MirroredTopic::find(std::int32_t index) const {
@@ -292,11 +278,11 @@ Task<Outcome<RecordProgress>> compare_mirrored_records(Session& session, std::st
 }
 
 Task<Outcome<>> change_mirror(Session& session, std::string mirror, MirrorChanges changes, bool is_dry_run) {
-    MirrorChanges full;
-    for (auto& [key, value] : changes) full[metadata::mirror_key(mirror, key)] = std::move(value);
+    ConfigChanges full;
+    for (const auto& [key, value] : changes) full.emplace_back(metadata::mirror_key(mirror, key), value);
     protocol::IncrementalAlterConfigsRequest request;
     request.validate_only = is_dry_run;
-    add_mirror_resource(request, ConfigEntity::Kind::broker, "", full);
+    add_changes(request, {ConfigEntity::Kind::broker, ""}, full);
     CLI_CO_TRY(answer, co_await session.call(request));
     co_return check_results(answer->responses, fmt::format("mirror '{}'", mirror));
 }
@@ -315,7 +301,8 @@ Task<Outcome<std::map<std::string, Failure>>> change_mirror_topics(Session& sess
         if (change.expected_epochs)
             change.settings[std::string(metadata::mirror_keys::expected_epochs)] =
                 std::to_string(*change.expected_epochs);
-        add_mirror_resource(requests.back(), ConfigEntity::Kind::topic, change.topic, change.settings);
+        add_changes(requests.back(), {ConfigEntity::Kind::topic, change.topic},
+                    {change.settings.begin(), change.settings.end()});
     }
     std::map<std::string, Failure> failures;
     for (const auto& request : requests) {

@@ -6,12 +6,10 @@
 #include <moldau/client/admin/cluster_layout.h>
 #include <moldau/client/admin/configs.h>
 #include <moldau/client/admin/throttle.h>
-#include <moldau/protocol/messages/incremental_alter_configs.h>
 
 namespace moldau::client {
 
 using protocol::ErrorCode;
-using protocol::Text;
 using runtime::Task;
 
 namespace {
@@ -24,21 +22,6 @@ constexpr std::size_t topics_per_request = 1000;
 
 /// The values for the leaders' and the followers' key; `nullopt` removes a key.
 using ThrottleValues = std::array<std::optional<std::string>, 2>;
-
-void add_resource(protocol::IncrementalAlterConfigsRequest& request, ConfigEntity::Kind kind, const std::string& name,
-                  const Keys& keys, const ThrottleValues& values) {
-    constexpr std::int8_t set = 0;
-    constexpr std::int8_t erase = 1;
-    auto& resource = request.resources.emplace_back();
-    resource.resource_type = static_cast<std::int8_t>(kind);
-    resource.resource_name = Text(name);
-    for (std::size_t i = 0; i < keys.size(); ++i) {
-        auto& config = resource.configs.emplace_back();
-        config.name = Text::borrow(keys[i]);
-        config.config_operation = values[i] ? set : erase;
-        config.value = values[i] ? std::optional(Text(*values[i])) : std::nullopt;
-    }
-}
 
 Task<Outcome<>> send_changes(Session& session, const protocol::IncrementalAlterConfigsRequest& request,
                              std::optional<NodeId> node) {
@@ -54,7 +37,8 @@ Task<Outcome<>> change_topics(Session& session, const std::map<std::string, Thro
     for (auto next = topics.begin(); next != topics.end();) {
         protocol::IncrementalAlterConfigsRequest request;
         for (; next != topics.end() && request.resources.size() < topics_per_request; ++next)
-            add_resource(request, ConfigEntity::Kind::topic, next->first, replica_keys, next->second);
+            add_changes(request, {ConfigEntity::Kind::topic, next->first},
+                        {{replica_keys[0], next->second[0]}, {replica_keys[1], next->second[1]}});
         CLI_CO_CHECK(co_await send_changes(session, request, std::nullopt));
     }
     co_return Outcome<>();
@@ -64,7 +48,8 @@ Task<Outcome<>> change_rates(Session& session, std::optional<std::string> rate) 
     const auto brokers = session.cluster().brokers;
     for (const auto& [id, broker] : brokers) {
         protocol::IncrementalAlterConfigsRequest request;
-        add_resource(request, ConfigEntity::Kind::broker, fmt::to_string(id), rate_keys, {rate, rate});
+        add_changes(request, {ConfigEntity::Kind::broker, fmt::to_string(id)},
+                    {{rate_keys[0], rate}, {rate_keys[1], rate}});
         CLI_CO_CHECK(co_await send_changes(session, request, id));
     }
     co_return Outcome<>();

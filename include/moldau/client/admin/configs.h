@@ -10,6 +10,7 @@
 #include <moldau/client/session.h>
 #include <moldau/config/config_def.h>
 #include <moldau/protocol/messages/describe_configs.h>
+#include <moldau/protocol/messages/incremental_alter_configs.h>
 
 namespace moldau::cli {
 
@@ -64,6 +65,12 @@ std::unexpected<Failure> no_such_key(const ConfigEntity& entity, const UnknownKe
 /// unnoticed.
 runtime::Task<Outcome<std::vector<UnknownKey>>> find_unknown_keys(Session& session, ConfigEntity entity,
                                                                   std::vector<std::string> keys);
+
+/// Keys with their new values; `nullopt` removes one.
+using ConfigChanges = std::vector<std::pair<std::string, std::optional<std::string>>>;
+
+void add_changes(protocol::IncrementalAlterConfigsRequest& request, const ConfigEntity& entity,
+                 const ConfigChanges& changes);
 
 /// Keys to `remove` that there are not are FailureKind::not_found, and nothing is changed.
 runtime::Task<Outcome<>> change_configs(Session& session, ConfigEntity entity, KeyValues add,
