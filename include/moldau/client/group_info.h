@@ -10,6 +10,7 @@
 #include <moldau/client/topic_partition.h>
 #include <moldau/protocol/messages/consumer_group_describe.h>
 #include <moldau/protocol/messages/describe_groups.h>
+#include <moldau/protocol/messages/share_group_describe.h>
 #include <moldau/protocol/messages/streams_group_describe.h>
 
 namespace moldau::client {
@@ -53,6 +54,7 @@ struct GroupInfo {
 
 GroupInfo info_of(const protocol::DescribeGroupsResponse::DescribedGroup& group);
 GroupInfo info_of(const protocol::ConsumerGroupDescribeResponse::DescribedGroup& group);
+GroupInfo info_of(const protocol::ShareGroupDescribeResponse::DescribedGroup& group);
 /// A member reads the inputs of its active tasks. An input that is narrower than its subtopology lacks some of them.
 GroupInfo info_of(const protocol::StreamsGroupDescribeResponse::DescribedGroup& group);
 

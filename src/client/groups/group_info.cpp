@@ -15,7 +15,7 @@ std::optional<std::string> string_of(const std::optional<protocol::Text>& text) 
     return text ? std::optional(text->str()) : std::nullopt;
 }
 
-TopicPartitionSet partitions_of(const ConsumerGroup::Assignment& assignment) {
+TopicPartitionSet partitions_of(const auto& assignment) {
     TopicPartitionSet partitions;
     for (const auto& topic : assignment.topic_partitions)
         for (const PartitionIndex index : topic.partitions) partitions.insert({topic.topic_name.str(), index.value()});
@@ -61,6 +61,25 @@ TopicPartitionSet inputs_of(const std::vector<StreamsGroup::TaskIds>& tasks,
     return partitions;
 }
 
+/// Returns what the groups with epochs have in common. `complete` adds the rest of each member.
+GroupInfo info_with_epochs(const auto& group, const char* type, auto complete) {
+    GroupInfo info{.id = group.group_id.str(),
+                   .type = type,
+                   .state = group.group_state.str(),
+                   .protocol_type = type,
+                   .protocol = string_of(group.assignor_name).value_or(""),
+                   .members = {},
+                   .epoch = group.group_epoch,
+                   .target_epoch = group.assignment_epoch};
+    for (const auto& member : group.members) {
+        info.members.push_back(
+            {member.member_id.str(), std::nullopt, member.client_id.str(), member.client_host.str(), {}});
+        complete(member, info.members.back());
+    }
+    std::ranges::sort(info.members, {}, &MemberInfo::id);
+    return info;
+}
+
 }  // namespace
 
 GroupInfo info_of(const protocol::DescribeGroupsResponse::DescribedGroup& group) {
@@ -84,51 +103,28 @@ GroupInfo info_of(const protocol::DescribeGroupsResponse::DescribedGroup& group)
 }
 
 GroupInfo info_of(const ConsumerGroup::DescribedGroup& group) {
-    GroupInfo info{.id = group.group_id.str(),
-                   .type = "consumer",
-                   .state = group.group_state.str(),
-                   .protocol_type = "consumer",
-                   .protocol = group.assignor_name.str(),
-                   .members = {},
-                   .epoch = group.group_epoch,
-                   .target_epoch = group.assignment_epoch};
-    for (const auto& member : group.members) {
-        info.members.push_back({.id = member.member_id.str(),
-                                .instance_id = string_of(member.instance_id),
-                                .client_id = member.client_id.str(),
-                                .host = member.client_host.str(),
-                                .partitions = partitions_of(member.assignment),
-                                .consumer = ConsumerMember{.type = type_of(member),
-                                                           .epoch = member.member_epoch,
-                                                           .target = partitions_of(member.target_assignment)}});
-    }
-    std::ranges::sort(info.members, {}, &MemberInfo::id);
-    return info;
+    return info_with_epochs(group, "consumer", [](const auto& member, MemberInfo& info) {
+        info.instance_id = string_of(member.instance_id);
+        info.partitions = partitions_of(member.assignment);
+        info.consumer = ConsumerMember{type_of(member), member.member_epoch, partitions_of(member.target_assignment)};
+    });
+}
+
+GroupInfo info_of(const protocol::ShareGroupDescribeResponse::DescribedGroup& group) {
+    return info_with_epochs(group, "share", [](const auto& member, MemberInfo& info) {
+        info.partitions = partitions_of(member.assignment);
+    });
 }
 
 GroupInfo info_of(const StreamsGroup::DescribedGroup& group) {
-    GroupInfo info{.id = group.group_id.str(),
-                   .type = "streams",
-                   .state = group.group_state.str(),
-                   .protocol_type = "streams",
-                   .protocol = string_of(group.assignor_name).value_or(""),
-                   .members = {},
-                   .epoch = group.group_epoch,
-                   .target_epoch = group.assignment_epoch};
-    for (const auto& member : group.members) {
-        info.members.push_back(
-            {.id = member.member_id.str(),
-             .instance_id = string_of(member.instance_id),
-             .client_id = member.client_id.str(),
-             .host = member.client_host.str(),
-             .partitions = inputs_of(member.assignment.active_tasks, group),
-             .streams = StreamsMember{.process_id = member.process_id.str(),
-                                      .epoch = member.member_epoch,
-                                      .active_tasks = task_names(member.assignment.active_tasks),
-                                      .standby_tasks = task_names(member.assignment.standby_tasks)}});
-    }
-    std::ranges::sort(info.members, {}, &MemberInfo::id);
-    return info;
+    return info_with_epochs(group, "streams", [&group](const auto& member, MemberInfo& info) {
+        info.instance_id = string_of(member.instance_id);
+        info.partitions = inputs_of(member.assignment.active_tasks, group);
+        info.streams = StreamsMember{.process_id = member.process_id.str(),
+                                     .epoch = member.member_epoch,
+                                     .active_tasks = task_names(member.assignment.active_tasks),
+                                     .standby_tasks = task_names(member.assignment.standby_tasks)};
+    });
 }
 
 }  // namespace moldau::client

@@ -1,14 +1,11 @@
 // GroupClient's requests for share groups.
 
-#include <algorithm>
-
 #include <fmt/format.h>
 
 #include <moldau/client/group_client.h>
 #include <moldau/protocol/messages/alter_share_group_offsets.h>
 #include <moldau/protocol/messages/delete_share_group_offsets.h>
 #include <moldau/protocol/messages/describe_share_group_offsets.h>
-#include <moldau/protocol/messages/share_group_describe.h>
 
 namespace moldau::cli {
 
@@ -22,32 +19,10 @@ std::string share_group_name(const std::string& group) {
     return fmt::format("share group '{}'", group);
 }
 
-GroupInfo info_of_share_group(const protocol::ShareGroupDescribeResponse::DescribedGroup& group) {
-    GroupInfo info{.id = group.group_id.str(),
-                   .type = "share",
-                   .state = group.group_state.str(),
-                   .protocol_type = "share",
-                   .protocol = group.assignor_name.str(),
-                   .members = {},
-                   .epoch = group.group_epoch,
-                   .target_epoch = group.assignment_epoch};
-    for (const auto& member : group.members) {
-        MemberInfo& added = info.members.emplace_back();
-        added.id = member.member_id.str();
-        added.client_id = member.client_id.str();
-        added.host = member.client_host.str();
-        for (const auto& topic : member.assignment.topic_partitions)
-            for (const PartitionIndex index : topic.partitions)
-                added.partitions.insert({topic.topic_name.str(), index.value()});
-    }
-    std::ranges::sort(info.members, {}, &MemberInfo::id);
-    return info;
-}
-
 }  // namespace
 
 Task<Outcome<std::optional<GroupInfo>>> GroupClient::describe_share_group(std::string group) {
-    return describe_by<protocol::ShareGroupDescribeRequest>(group, share_group_name(group), info_of_share_group);
+    return describe_by<protocol::ShareGroupDescribeRequest>(group, share_group_name(group), info_of);
 }
 
 Task<Outcome<ShareOffsets>> GroupClient::share_offsets(std::string group) {
