@@ -356,6 +356,11 @@ const TopicInfo* Session::topic(const std::string& name) const {
     return find_value(cluster_.topics, name);
 }
 
+const PartitionInfo* Session::find_partition(const TopicPartition& name) const {
+    const TopicInfo* info = topic(name.topic);
+    return info == nullptr || info->error != ErrorCode::none ? nullptr : find_value(info->partitions, name.partition);
+}
+
 NodeId Session::leader_of(const std::string& topic_name, std::int32_t partition) const {
     const TopicInfo* info = topic(topic_name);
     if (info == nullptr) return no_node;

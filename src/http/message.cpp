@@ -1,8 +1,8 @@
 #include <algorithm>
-#include <charconv>
 
 #include <fmt/format.h>
 
+#include <moldau/base/percent_encoding.h>
 #include <moldau/http/message.h>
 
 namespace moldau::http {
@@ -74,22 +74,6 @@ Response ask_for_login(Response response) {
     response.status = 401;
     response.headers.emplace_back("WWW-Authenticate", R"(Basic realm="moldau", charset="UTF-8")");
     return response;
-}
-
-std::string percent_decoded(std::string_view text) {
-    std::string decoded;
-    for (std::size_t at = 0; at < text.size(); ++at) {
-        const char* digits = text.data() + at + 1;
-        unsigned char byte = 0;
-        if (text[at] == '%' && at + 2 < text.size() &&
-            std::from_chars(digits, digits + 2, byte, 16).ptr == digits + 2) {
-            decoded += static_cast<char>(byte);
-            at += 2;
-        } else {
-            decoded += text[at];
-        }
-    }
-    return decoded;
 }
 
 }  // namespace moldau::http

@@ -1,6 +1,7 @@
 #pragma once
 // Makes any text a segment of a URL's path, or a value in its query.
 
+#include <charconv>
 #include <string>
 #include <string_view>
 
@@ -23,6 +24,20 @@ inline std::string percent_encoded(std::string_view text, std::string_view plain
 /// For a part of a path: keeps -._~, but encodes "." and "..", which are relative paths.
 inline std::string percent_encoded(std::string_view text) {
     return percent_encoded(text, text == "." || text == ".." ? "" : "-._~");
+}
+
+/// Decodes %XX. A percent sign without two hex digits stays as it is.
+inline std::string percent_decoded(std::string_view text) {
+    std::string decoded;
+    for (std::size_t at = 0; at < text.size(); ++at) {
+        const char* digits = text.data() + at + 1;
+        auto byte = static_cast<unsigned char>(text[at]);
+        const bool is_escape =
+            byte == '%' && at + 2 < text.size() && std::from_chars(digits, digits + 2, byte, 16).ptr == digits + 2;
+        decoded += is_escape ? static_cast<char>(byte) : text[at];
+        if (is_escape) at += 2;
+    }
+    return decoded;
 }
 
 }  // namespace moldau

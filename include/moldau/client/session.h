@@ -16,6 +16,7 @@
 #include <moldau/base/ids.h>
 #include <moldau/client/connection.h>
 #include <moldau/client/failure.h>
+#include <moldau/client/topic_partition.h>
 #include <moldau/protocol/reader.h>
 #include <moldau/protocol/writer.h>
 #include <moldau/runtime/async.h>
@@ -132,6 +133,10 @@ class Session {
     NodeId leader_of(const std::string& topic, std::int32_t partition) const;
     /// Null when it was not asked for.
     const TopicInfo* topic(const std::string& name) const;
+
+    /// Returns null if there is no such partition, or if its topic was not asked for.
+    const PartitionInfo* find_partition(const TopicPartition& name) const;
+    bool has_partition(const TopicPartition& name) const { return find_partition(name) != nullptr; }
 
     /// Waits until the brokers have dealt with all calls that have no answer, also over connections that calls do not
     /// go over any more; fails when some of them may be lost.

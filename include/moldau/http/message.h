@@ -83,7 +83,4 @@ std::optional<Fields> match_path(std::string_view pattern, std::string_view path
 /// Adds the status 401 and the header that asks for Basic authentication.
 Response ask_for_login(Response response);
 
-/// Decodes %XX. A percent sign without two hex digits stays as it is.
-std::string percent_decoded(std::string_view text);
-
 }  // namespace moldau::http

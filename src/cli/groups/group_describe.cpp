@@ -4,7 +4,6 @@
 #include <moldau/client/admin/group_progress.h>
 #include <moldau/client/admin/lag.h>
 #include <moldau/client/admin/lag_causes.h>
-#include <moldau/client/admin/log_offsets.h>
 #include <moldau/client/offsets.h>
 #include <moldau/client/time_span.h>
 #include <moldau/runtime/endpoint_text.h>

@@ -1,7 +1,6 @@
 #include <moldau/base/json.h>
 #include <moldau/base/plural.h>
 #include <moldau/client/admin/group_progress.h>
-#include <moldau/client/admin/log_offsets.h>
 #include <moldau/client/admin/reset.h>
 #include <moldau/client/group_client.h>
 #include <moldau/client/offsets.h>
@@ -84,17 +83,17 @@ Task<Outcome<TopicPartitionSet>> partitions_to_reset(const Context& context, con
     TopicPartitionSet partitions;
     for (const auto& [partition, offset] : known) partitions.insert(partition);
     for (const auto& [topic, indexes] : asked.topics) partitions.insert({topic, 0});
-    CLI_CO_CHECK(co_await refresh_topics_of(session, partitions));
+    CLI_CO_CHECK(co_await session.refresh(topics_of(partitions)));
     if (asked.topics.empty()) {
         const bool must_be_there = asked.target.kind == ResetKind::file;
         for (const TopicPartition& partition : partitions) {
-            if (is_there(session, partition)) continue;
+            if (session.has_partition(partition)) continue;
             if (must_be_there)
                 co_return failed(FailureKind::not_found,
                                  fmt::format("{} does not exist; {} names it", to_text(partition), asked.file));
             context.note("moldau: {} does not exist any more; its offset stays", to_text(partition));
         }
-        std::erase_if(partitions, [&](const TopicPartition& partition) { return !is_there(session, partition); });
+        std::erase_if(partitions, [&](const TopicPartition& partition) { return !session.has_partition(partition); });
         co_return partitions;
     }
     partitions.clear();

@@ -3,7 +3,7 @@
 #include <ranges>
 
 #include <moldau/base/number.h>
-#include <moldau/client/admin/log_offsets.h>
+#include <moldau/client/offsets.h>
 
 #include "arguments/values.h"
 #include "kafka_tools/kafka_text.h"
@@ -54,7 +54,7 @@ runtime::Task<Outcome<TopicPartitionSet>> find_tool_partitions(Session& session,
                 partitions.insert(name);
     }
     if (partitions.empty()) co_return failed(FailureKind::not_found, "no partition matches the filters");
-    CLI_CO_CHECK(co_await refresh_topics_of(session, partitions));
+    CLI_CO_CHECK(co_await session.refresh(topics_of(partitions)));
     co_return partitions;
 }
 
@@ -80,7 +80,7 @@ ToolTask run_tool(const Context& context, const OffsetsTool& asked) {
     });
     Outage outage(context.world.shard);
     outage.on_notice(context.notices());
-    CLI_CO_TRY(offsets, co_await log_offsets(context.session, partitions, asked.time, outage));
+    CLI_CO_TRY(offsets, co_await list_offsets(context.session, partitions, asked.time, false, outage));
     // Kafka's tool sorts by this text, so partition 10 comes before partition 2.
     std::map<std::string, std::string> lines;
     for (const auto& [name, offset] : offsets)

@@ -7,7 +7,6 @@
 #include <moldau/client/admin/brokers.h>
 #include <moldau/client/admin/cluster_layout.h>
 #include <moldau/client/admin/disk_moves.h>
-#include <moldau/client/admin/log_offsets.h>
 #include <moldau/client/admin/move_requests.h>
 #include <moldau/client/admin/planner.h>
 #include <moldau/client/admin/throttle.h>
@@ -35,7 +34,8 @@ std::vector<std::string> topics_in(const Assignment& assignment) {
 
 /// Returns no brokers if the session knows no such partition.
 BrokerIds current_replicas(const Session& session, const TopicPartition& name) {
-    return is_there(session, name) ? session.topic(name.topic)->partitions.at(name.partition).replicas : BrokerIds();
+    return session.has_partition(name) ? session.topic(name.topic)->partitions.at(name.partition).replicas
+                                       : BrokerIds();
 }
 
 std::string assignment_json(const Assignment& assignment, const DirectoryStates& directories) {
@@ -88,7 +88,7 @@ Outcome<Moves> moves_towards(const Session& session, const Assignment& wanted) {
         if (const TopicInfo* topic = session.topic(name.topic);
             topic != nullptr && topic->error != protocol::ErrorCode::none)
             return std::unexpected(failure_of(topic->error, fmt::format("topic '{}'", name.topic)));
-        if (!is_there(session, name)) return failed(FailureKind::not_found, "there is no " + to_text(name));
+        if (!session.has_partition(name)) return failed(FailureKind::not_found, "there is no " + to_text(name));
         moves[name] = {current_replicas(session, name), replicas};
     }
     return moves;

@@ -38,13 +38,6 @@ Task<Outcome<MoveProgress>> poll_reassignments(Session& session, const Moves& mo
     co_return progress;
 }
 
-const PartitionInfo* find_info(const Session& session, const TopicPartition& name) {
-    const TopicInfo* topic = session.topic(name.topic);
-    if (topic == nullptr) return nullptr;
-    const auto found = topic->partitions.find(name.partition);
-    return found == topic->partitions.end() ? nullptr : &found->second;
-}
-
 /// Returns the partitions whose replicas differ from the plan, after the metadata has had time to follow.
 Task<Outcome<TopicPartitionSet>> find_diverted(Session& session, const Moves& moves) {
     const runtime::TimePoint deadline = runtime::after(session.shard().now(), std::chrono::seconds(5));
@@ -52,7 +45,7 @@ Task<Outcome<TopicPartitionSet>> find_diverted(Session& session, const Moves& mo
         CLI_CO_CHECK(co_await session.refresh(topics_of(moves)));
         TopicPartitionSet diverted;
         for (const auto& [name, move] : moves)
-            if (const PartitionInfo* info = find_info(session, name); info != nullptr && info->replicas != move.to)
+            if (const PartitionInfo* info = session.find_partition(name); info != nullptr && info->replicas != move.to)
                 diverted.insert(name);
         if (diverted.empty() || session.shard().now() >= deadline) co_return diverted;
         co_await runtime::sleep_until(session.shard(), runtime::after(session.shard().now(), diversion_poll_interval));
@@ -108,7 +101,7 @@ Task<Outcome<>> finish_moves(const Context& context, const Moves& moves) {
     CLI_CO_TRY(diverted, co_await find_diverted(session, moves));
     TopicPartitionSet misled;
     for (const auto& [name, move] : moves)
-        if (find_info(session, name) != nullptr && session.leader_of(name.topic, name.partition) != move.to.front())
+        if (session.has_partition(name) && session.leader_of(name.topic, name.partition) != move.to.front())
             misled.insert(name);
     CLI_CO_TRY(was_throttled, co_await remove_throttles(session, moves));
     // A preferred leader that is not in sync now is elected later by the controller.

@@ -17,12 +17,12 @@
 
 namespace moldau::cli {
 
+using metadata::min_in_sync_key;
 using runtime::Task;
 
 namespace {
 
 constexpr std::size_t safe_replication_factor = metadata::safe_replicas;
-constexpr const char* min_insync_key = "min.insync.replicas";
 
 Outcome<Moves> make_plan(const Layout& layout, const PlanGoals& goals) {
     Result<Moves> moves = plan_moves(layout, goals);
@@ -66,7 +66,7 @@ Task<Outcome<std::vector<ConfigEntity>>> find_low_min_insync(Session& session, c
             entities.push_back({ConfigEntity::Kind::topic, name});
     std::vector<ConfigEntity> low;
     for (ConfigEntity& entity : entities) {
-        CLI_CO_TRY(entries, co_await fetch_configs(session, entity, {min_insync_key}));
+        CLI_CO_TRY(entries, co_await fetch_configs(session, entity, {std::string(min_in_sync_key)}));
         if (entries.empty() || entries.front().value != "1") continue;
         if (entity.kind == ConfigEntity::Kind::broker) entity.name.clear();
         if (entity.name.empty() || entries.front().source == "topic") low.push_back(entity);
@@ -130,20 +130,20 @@ MoveTask run_move_command(const Context& context, const ClusterBalance& asked) {
     for (const ConfigEntity& entity : *raised) names.push_back(name_of(entity));
     const std::string effects = names.empty() ? ""
                                               : fmt::format("After the moves, {} will be set to 2 for {}.",
-                                                            min_insync_key, fmt::join(names, ", "));
+                                                            min_in_sync_key, fmt::join(names, ", "));
     show_plan(context, cluster, moves, asked.options, effects);
     note_limits(context, cluster.layout, goals);
     if (!asked.options.execute) co_return Outcome<>();
 
     CLI_CO_CHECK(co_await execute_moves(context, cluster, moves, asked.options));
     if (!asked.options.waits) {
-        if (!names.empty()) context.note("moldau: to set {}, run the command again without --no-wait", min_insync_key);
+        if (!names.empty()) context.note("moldau: to set {}, run the command again without --no-wait", min_in_sync_key);
         co_return Outcome<>();
     }
     // Only now: while a new replica is being copied, the higher minimum would stop producers at Kafka's brokers.
     for (const ConfigEntity& entity : *raised) {
-        CLI_CO_CHECK(co_await change_configs(session, entity, {{min_insync_key, "2"}}, {}, false));
-        print_result(context, fmt::format("Set {}=2 for {}.", min_insync_key, name_of(entity)));
+        CLI_CO_CHECK(co_await change_configs(session, entity, {{std::string(min_in_sync_key), "2"}}, {}, false));
+        print_result(context, fmt::format("Set {}=2 for {}.", min_in_sync_key, name_of(entity)));
     }
     TopicPartitionSet all;
     for (const LayoutPartition& partition : cluster.layout.partitions) all.insert(partition.name);

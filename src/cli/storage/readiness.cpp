@@ -5,12 +5,14 @@
 #include <fmt/ranges.h>
 
 #include <moldau/base/plural.h>
+#include <moldau/base/text.h>
 #include <moldau/metadata/feature_levels.h>
 #include <moldau/metadata/mirrors.h>
 #include <moldau/metadata/tiered_topics.h>
 #include <moldau/storage/journal_replay.h>
 #include <moldau/storage/meta_properties.h>
 
+#include "output/shell_word.h"
 #include "storage/format_levels.h"
 #include "storage/log_directories.h"
 #include "storage/metadata_log.h"
@@ -22,14 +24,7 @@ namespace {
 
 /// A word of a shell's command line.
 std::string in_quotes(const std::string& word) {
-    constexpr std::string_view plain = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-./:=@+,";
-    if (!word.empty() && word.find_first_not_of(plain) == std::string::npos) return word;
-    std::string result = "'";
-    for (const char each : word) {
-        if (each == '\'') result += "'\\'";
-        result += each;
-    }
-    return result + "'";
+    return !word.empty() && is_plain_name(word, "_-./:=@+,") ? word : shell_word(word);
 }
 
 std::string describe_features(const metadata::Image& image) {

@@ -1,4 +1,3 @@
-#include <moldau/client/admin/log_offsets.h>
 #include <moldau/client/offsets.h>
 
 #include "../commands.h"
@@ -62,7 +61,7 @@ CommandTask run_command(const Context& context, const TopicOffsets& asked) {
     std::vector<PartitionOffsets> offsets;
     std::vector<FlatList::Field> fields{{"TOPIC", "topic"}, {"PARTITION", "partition", Align::right}};
     for (const auto& column : columns) {
-        CLI_CO_TRY(found, co_await log_offsets(context.session, partitions, column.time, outage));
+        CLI_CO_TRY(found, co_await list_offsets(context.session, partitions, column.time, false, outage));
         offsets.push_back(std::move(found));
         fields.push_back({column.title, std::string(column.key), Align::right});
     }

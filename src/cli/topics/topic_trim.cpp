@@ -1,7 +1,6 @@
 #include <moldau/base/json.h>
 #include <moldau/base/plural.h>
 #include <moldau/client/admin/delete_records.h>
-#include <moldau/client/admin/log_offsets.h>
 #include <moldau/client/admin/protection.h>
 #include <moldau/client/offsets.h>
 #include <moldau/runtime/disk.h>
@@ -56,8 +55,8 @@ Task<Outcome<std::vector<TrimStep>>> find_steps(const Context& context, const To
     }
     const auto& filters = asked.target.kind == TrimTarget::Kind::file ? file.filters : asked.filters;
     CLI_CO_TRY(partitions, co_await find_partitions(session, filters, InternalTopics::excluded, Purpose::change));
-    CLI_CO_TRY(starts, co_await log_offsets(session, partitions, earliest_offset, outage));
-    CLI_CO_TRY(ends, co_await log_offsets(session, partitions, latest_offset, outage));
+    CLI_CO_TRY(starts, co_await list_offsets(session, partitions, earliest_offset, false, outage));
+    CLI_CO_TRY(ends, co_await list_offsets(session, partitions, latest_offset, false, outage));
     PartitionOffsets at_time;
     if (asked.target.kind == TrimTarget::Kind::time) {
         const Timestamp time = resolve_and_print(context, asked.target.time);
@@ -66,7 +65,7 @@ Task<Outcome<std::vector<TrimStep>>> find_steps(const Context& context, const To
             co_return failed(
                 FailureKind::other,
                 "this time is in the future, so the trim could delete all records; choose a time in the past");
-        CLI_CO_TRY(found, co_await log_offsets(session, partitions, time, outage));
+        CLI_CO_TRY(found, co_await list_offsets(session, partitions, time, false, outage));
         at_time = std::move(found);
     }
     std::vector<TrimStep> steps;

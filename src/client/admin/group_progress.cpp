@@ -1,5 +1,4 @@
 #include <moldau/client/admin/group_progress.h>
-#include <moldau/client/admin/log_offsets.h>
 #include <moldau/client/offsets.h>
 
 namespace moldau::client {
@@ -23,13 +22,13 @@ Task<Outcome<std::vector<LagRow>>> fetch_lag_rows(Session& session, GroupClient&
         partitions.insert(member.partitions.begin(), member.partitions.end());
     PartitionOffsets ends;
     if (!partitions.empty()) {
-        CLI_CO_CHECK(co_await refresh_topics_of(session, partitions));
+        CLI_CO_CHECK(co_await session.refresh(topics_of(partitions)));
         std::erase_if(partitions, [&](const TopicPartition& partition) {
-            return !is_there(session, partition) ||
+            return !session.has_partition(partition) ||
                    (if_offline == IfOffline::skip &&
                     session.leader_of(partition.topic, partition.partition) == no_node);
         });
-        CLI_CO_TRY(found, co_await log_offsets(session, partitions, latest_offset, groups.outage()));
+        CLI_CO_TRY(found, co_await list_offsets(session, partitions, latest_offset, false, groups.outage()));
         ends = std::move(found);
     }
     std::vector<LagRow> rows = lag_rows(group, committed, ends);
@@ -41,7 +40,7 @@ Task<Outcome<std::vector<LagRow>>> fetch_lag_rows(Session& session, GroupClient&
         if (row.log_end && (row.is_uncommitted || row.offset_lag() > 0)) lagging.insert(row.partition);
     }
     if (lagging.empty()) co_return rows;
-    CLI_CO_TRY(starts, co_await log_offsets(session, lagging, earliest_offset, groups.outage()));
+    CLI_CO_TRY(starts, co_await list_offsets(session, lagging, earliest_offset, false, groups.outage()));
     for (LagRow& row : rows) row.log_start = value_at(starts, row.partition);
     co_return rows;
 }
@@ -51,10 +50,10 @@ Task<Outcome<>> drop_absent_partitions(Session& session, GroupInfo& group) {
     for (const MemberInfo& member : group.members)
         partitions.insert(member.partitions.begin(), member.partitions.end());
     if (partitions.empty()) co_return Outcome<>();
-    CLI_CO_CHECK(co_await refresh_topics_of(session, partitions));
+    CLI_CO_CHECK(co_await session.refresh(topics_of(partitions)));
     for (MemberInfo& member : group.members)
         std::erase_if(member.partitions,
-                      [&](const TopicPartition& partition) { return !is_there(session, partition); });
+                      [&](const TopicPartition& partition) { return !session.has_partition(partition); });
     co_return Outcome<>();
 }
 
@@ -67,11 +66,11 @@ Task<Outcome<PartitionOffsets>> fetch_group_offsets(GroupClient& groups, std::st
 Task<Outcome<std::vector<ResetInput>>> fetch_reset_inputs(Session& session, const TopicPartitionSet& partitions,
                                                           const PartitionOffsets& committed,
                                                           std::optional<Timestamp> time, Outage& outage) {
-    CLI_CO_TRY(starts, co_await log_offsets(session, partitions, earliest_offset, outage));
-    CLI_CO_TRY(ends, co_await log_offsets(session, partitions, latest_offset, outage));
+    CLI_CO_TRY(starts, co_await list_offsets(session, partitions, earliest_offset, false, outage));
+    CLI_CO_TRY(ends, co_await list_offsets(session, partitions, latest_offset, false, outage));
     PartitionOffsets at_time;
     if (time) {
-        CLI_CO_TRY(found, co_await log_offsets(session, partitions, *time, outage));
+        CLI_CO_TRY(found, co_await list_offsets(session, partitions, *time, false, outage));
         at_time = std::move(found);
     }
     std::vector<ResetInput> inputs;

@@ -4,6 +4,7 @@
 #include <moldau/client/admin/configs.h>
 #include <moldau/client/admin/replication.h>
 #include <moldau/client/admin/standing.h>
+#include <moldau/metadata/replication_defaults.h>
 #include <moldau/protocol/messages/api_versions.h>
 #include <moldau/protocol/messages/list_partition_reassignments.h>
 #include <moldau/runtime/all.h>
@@ -16,11 +17,9 @@ using runtime::Task;
 
 namespace {
 
-constexpr const char* min_isr_key = "min.insync.replicas";
-
 Task<Outcome<>> fetch_min_insync_replicas(Session& session, std::vector<std::string> topics,
                                           ReplicationTargets& targets) {
-    const auto request = configs_request(ConfigEntity::Kind::topic, topics, {min_isr_key});
+    const auto request = configs_request(ConfigEntity::Kind::topic, topics, {metadata::min_in_sync_key});
     if (topics.empty()) co_return Outcome<>();
     CLI_CO_TRY(answer, co_await session.call(request));
     for (const auto& result : answer->results) {
@@ -28,7 +27,7 @@ Task<Outcome<>> fetch_min_insync_replicas(Session& session, std::vector<std::str
         if (result.error_code == ErrorCode::unknown_topic_or_partition) continue;  // deleted since it was listed
         CLI_CO_CHECK(check_error(result.error_code, fmt::format("topic '{}'", topic), result.error_message));
         for (const auto& config : result.configs)
-            if (config.name == min_isr_key && config.value)
+            if (config.name == metadata::min_in_sync_key && config.value)
                 targets.min_insync_replicas[topic] = parse_number<std::int32_t>(config.value->view()).value_or(1);
     }
     co_return Outcome<>();

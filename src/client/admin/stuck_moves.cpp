@@ -2,7 +2,6 @@
 
 #include <moldau/client/admin/cluster_layout.h>
 #include <moldau/client/admin/stuck_moves.h>
-#include <moldau/protocol/messages/list_partition_reassignments.h>
 
 namespace moldau::client {
 
@@ -22,22 +21,13 @@ Task<Outcome<>> measure_copies(Session& session, NodeId broker, CopiedBytes& cop
 }
 
 Task<Outcome<std::map<NodeId, CopiedBytes>>> sample_moves(Session& session) {
-    const protocol::ListPartitionReassignmentsRequest request;
-    CLI_CO_TRY(answer, co_await session.ask(request, "the moves"));
-    std::vector<std::string> names;
-    for (const auto& topic : answer->topics) names.push_back(topic.name.str());
-    CLI_CO_CHECK(co_await session.refresh(std::move(names)));
+    CLI_CO_TRY(running, co_await fetch_running_moves(session));
+    CLI_CO_CHECK(co_await session.refresh(topics_of(running)));
     std::map<NodeId, CopiedBytes> sample;
-    for (const auto& topic : answer->topics) {
-        const TopicInfo* info = session.topic(topic.name.str());
-        for (const auto& partition : topic.partitions) {
-            const std::int32_t index = partition.partition_index.value();
-            if (info == nullptr || !info->partitions.contains(index)) continue;
-            for (const NodeId broker : partition.adding_replicas)
-                if (std::ranges::count(info->partitions.at(index).isr, broker) == 0)
-                    sample[broker][{topic.name.str(), index}] = 0;
-        }
-    }
+    for (const auto& [name, move] : running)
+        if (const PartitionInfo* info = session.find_partition(name))
+            for (const NodeId broker : move.added())
+                if (!std::ranges::contains(info->isr, broker)) sample[broker][name] = 0;
     for (auto& [broker, copies] : sample)
         if (session.cluster().brokers.contains(broker)) CLI_CO_CHECK(co_await measure_copies(session, broker, copies));
     co_return sample;

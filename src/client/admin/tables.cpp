@@ -6,6 +6,7 @@
 #include <moldau/base/utc.h>
 #include <moldau/client/admin/configs.h>
 #include <moldau/client/admin/tables.h>
+#include <moldau/client/offsets.h>
 
 namespace moldau::client {
 

@@ -1,7 +1,6 @@
 #include "api/group_survey.h"
 
 #include <moldau/client/admin/lag.h>
-#include <moldau/client/admin/log_offsets.h>
 #include <moldau/client/offsets.h>
 #include <moldau/protocol/messages/describe_share_group_offsets.h>
 #include <moldau/protocol/messages/offset_fetch.h>
@@ -59,7 +58,7 @@ class GroupSurvey {
             const std::optional<std::int64_t> lag = row.lag();
             if (lag) add_lag(group->lags[row.partition.topic], *lag);
             group->has_invalid_offset |= row.missed() > 0 || lag.value_or(0) < 0;
-            group->is_lag_partial |= !lag && client::is_there(session_, row.partition);
+            group->is_lag_partial |= !lag && session_.has_partition(row.partition);
         }
         co_return client::Outcome<>();
     }

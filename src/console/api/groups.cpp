@@ -1,7 +1,6 @@
 // Lists, describes, resets and deletes groups of every kind.
 
 #include <moldau/client/admin/group_progress.h>
-#include <moldau/client/admin/log_offsets.h>
 
 #include "api/group_survey.h"
 #include "api/log_figures.h"
@@ -52,8 +51,8 @@ runtime::Task<client::Outcome<client::TopicPartitionSet>> find_reset_partitions(
     if (topic) co_return co_await fetch_partitions(session, topic);
     client::TopicPartitionSet partitions;
     for (const auto& [partition, offset] : offsets) partitions.insert(partition);
-    MOLDAU_CO_CHECK(co_await client::refresh_topics_of(session, partitions));
-    std::erase_if(partitions, [&session](const auto& partition) { return !client::is_there(session, partition); });
+    MOLDAU_CO_CHECK(co_await session.refresh(topics_of(partitions)));
+    std::erase_if(partitions, [&session](const auto& partition) { return !session.has_partition(partition); });
     co_return partitions;
 }
 
@@ -114,7 +113,7 @@ Reply get_group(Call& call) {
         write_partition(json.begin_object(), row->partition).field("lag", row->lag());
         json.field("lag_ms", value_at(report.lag_ms, row->partition)).field("is_uncommitted", row->is_uncommitted);
         json.field("committed", offset_text(row->committed)).field("end", offset_text(row->log_end));
-        json.field("is_offline", !row->log_end && client::is_there(call.session, row->partition));
+        json.field("is_offline", !row->log_end && call.session.has_partition(row->partition));
         json.key("clients").begin_array();
         for (const auto first = row; row != rows.end() && row->partition == first->partition; ++row)
             if (row->member != nullptr) json.value(row->member->client_id);
@@ -136,8 +135,7 @@ Reply plan_group_reset(Call& call) {
     if (topic && !indexes.empty()) {
         const std::size_t count = std::exchange(partitions, {}).size();
         for (const std::int32_t index : indexes) {
-            if (!client::is_there(call.session, {*topic, index}))
-                co_return client::no_such_partition(*topic, index, count);
+            if (!call.session.has_partition({*topic, index})) co_return client::no_such_partition(*topic, index, count);
             partitions.insert({*topic, index});
         }
     }

@@ -1,5 +1,7 @@
 #include "routes.h"
 
+#include <moldau/base/percent_encoding.h>
+
 #include "unsupported.h"
 
 namespace moldau::registry {
@@ -58,7 +60,7 @@ std::string take_context(std::string_view& path) {
     constexpr std::string_view prefix = "/contexts/";
     const std::size_t end = path.starts_with(prefix) ? path.find('/', prefix.size()) : std::string_view::npos;
     if (end == std::string_view::npos) return {};
-    std::string name = http::percent_decoded(path.substr(prefix.size(), end - prefix.size()));
+    std::string name = percent_decoded(path.substr(prefix.size(), end - prefix.size()));
     path.remove_prefix(end);
     std::erase(name, ':');
     if (!name.starts_with('.')) name.insert(0, ".");

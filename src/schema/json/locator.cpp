@@ -1,6 +1,7 @@
 #include "json/locator.h"
 
 #include <moldau/base/number.h>
+#include <moldau/base/percent_encoding.h>
 
 namespace moldau::schema::json {
 namespace {
@@ -23,19 +24,10 @@ std::string absolute_url(std::string_view base, std::string_view url) {
 std::string unescape(std::string_view token) {
     std::string name;
     for (std::size_t i = 0; i < token.size(); ++i) {
-        std::uint8_t byte = 0;
-        const char* digits = token.data() + i + 1;
-        if (token[i] == '%' && i + 2 < token.size() &&
-            std::from_chars(digits, digits + 2, byte, 16).ptr == digits + 2) {
-            name += static_cast<char>(byte);
-            i += 2;
-        } else if (token[i] == '~' && i + 1 < token.size()) {
-            name += token[++i] == '1' ? '/' : '~';
-        } else {
-            name += token[i];
-        }
+        const bool is_escape = token[i] == '~' && i + 1 < token.size();
+        name += !is_escape ? token[i] : token[++i] == '1' ? '/' : '~';
     }
-    return name;
+    return percent_decoded(name);
 }
 
 const JsonNode* follow_pointer(const JsonNode* node, std::string_view pointer) {
