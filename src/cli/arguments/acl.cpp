@@ -156,8 +156,7 @@ class AclFlags {
 }  // namespace
 
 void define_acls(CLI::App& root, Plan& plan) {
-    CLI::App& acl = *root.add_subcommand("acl", "Grant, revoke and explain permissions (ACLs)");
-    acl.require_subcommand(1);
+    CLI::App& acl = add_command_group(root, "acl", "Grant, revoke and explain permissions (ACLs)");
     const auto add = [&](const std::string& name, const std::string& help, std::string_view footer,
                          std::function<SecurityCommand(AclFlags&)> make) {
         auto flags = std::make_shared<AclFlags>();

@@ -190,6 +190,10 @@ void throw_wrong_value(const std::string& flag, const std::string& message) {
     throw CLI::ValidationError(flag, message);
 }
 
+CLI::App& add_command_group(CLI::App& parent, const std::string& name, const std::string& help) {
+    return *parent.add_subcommand(name, help)->require_subcommand(1);
+}
+
 void add_connect_options(CLI::App& command, Plan& plan, bool with_output) {
     ConnectOptions& connect = plan.connect;
     add_parsed<std::vector<runtime::Endpoint>>(

@@ -8,9 +8,7 @@ template <class Asked>
 CLI::App& define_cluster_command(CLI::App& cluster, Plan& plan, const char* name, const char* help,
                                  const char* examples) {
     CLI::App& command = *cluster.add_subcommand(name, help);
-    add_connect_options(command, plan);
-    command.footer(examples);
-    command.callback([&plan] { plan.command = Asked{}; });
+    finish_online(command, plan, std::make_shared<Asked>(), examples);
     return command;
 }
 
@@ -18,11 +16,9 @@ void define_health(CLI::App& cluster, Plan& plan) {
     auto asked = std::make_shared<ClusterHealth>();
     CLI::App& command = *cluster.add_subcommand("health", "Find problems of nodes and partitions, and say what to do");
     add_wait(command, asked->wait, "Check again until there are no problems, at most for this long (default 10m)");
-    add_connect_options(command, plan);
-    command.footer(
-        "The exit code is 0 if there are no problems, otherwise 1.\n"
-        "\nExamples:\n  moldau cluster health\n  moldau cluster health --wait 2m");
-    command.callback([asked, &plan] { plan.command = *asked; });
+    finish_online(command, plan, asked,
+                  "The exit code is 0 if there are no problems, otherwise 1.\n"
+                  "\nExamples:\n  moldau cluster health\n  moldau cluster health --wait 2m");
 }
 
 void define_add_controller(CLI::App& quorum, Plan& plan) {
@@ -34,12 +30,11 @@ void define_add_controller(CLI::App& quorum, Plan& plan) {
         ->required()
         ->type_name("FILE");
     command.add_flag("--dry-run", asked->dry_run, "Show what would be added, change nothing");
-    add_connect_options(command, plan);
-    command.footer(
+    finish_online(
+        command, plan, asked,
         "The controller must have been formatted with 'moldau storage format --no-initial-controllers', and must have "
         "caught up.\n"
         "\nExamples:\n  moldau cluster quorum add-controller --config server.properties -b node1:9092");
-    command.callback([asked, &plan] { plan.command = *asked; });
 }
 
 void define_remove_controller(CLI::App& quorum, Plan& plan) {
@@ -55,9 +50,7 @@ void define_remove_controller(CLI::App& quorum, Plan& plan) {
     add_parsed<DirectoryId>(command, "-d,--controller-directory-id", asked->directory_id, parse_directory_id,
                             "Id of its metadata directory (default: the one that the quorum knows)");
     command.add_flag("--dry-run", asked->dry_run, "Show what would be removed, change nothing");
-    add_connect_options(command, plan);
-    command.footer("Examples:\n  moldau cluster quorum remove-controller 3");
-    command.callback([asked, &plan] { plan.command = *asked; });
+    finish_online(command, plan, asked, "Examples:\n  moldau cluster quorum remove-controller 3");
 }
 
 /// Shows the quorum unless one of its commands is named.
@@ -96,11 +89,9 @@ void define_features(CLI::App& cluster, Plan& plan) {
         ->required()
         ->option_text(" ");
     command.add_flag("--dry-run", asked->dry_run, "Check the upgrade, change nothing");
-    add_connect_options(command, plan);
-    command.footer(
-        "metadata.version and kraft.version cannot be lowered again.\n"
-        "\nExamples:\n  moldau cluster features upgrade kraft.version=1");
-    command.callback([asked, &plan] { plan.command = *asked; });
+    finish_online(command, plan, asked,
+                  "metadata.version and kraft.version cannot be lowered again.\n"
+                  "\nExamples:\n  moldau cluster features upgrade kraft.version=1");
 }
 
 void define_unregister(CLI::App& cluster, Plan& plan) {
@@ -115,30 +106,25 @@ void define_unregister(CLI::App& cluster, Plan& plan) {
         ->check(whole_number(0))
         ->required()
         ->option_text(" ");
-    add_connect_options(command, plan);
-    command.footer("Examples:\n  moldau cluster unregister 4");
-    command.callback([asked, &plan] { plan.command = *asked; });
+    finish_online(command, plan, asked, "Examples:\n  moldau cluster unregister 4");
 }
 
 }  // namespace
 
 void define_clients(CLI::App& root, Plan& plan) {
-    CLI::App& client = *root.add_subcommand("client", "Show who is connected");
-    client.require_subcommand(1);
+    CLI::App& client = add_command_group(root, "client", "Show who is connected");
     CLI::App& command = *client.add_subcommand("list", "List the connected clients with their topics and rates");
-    add_connect_options(command, plan);
-    command.footer(
+    finish_online(
+        command, plan, std::make_shared<ClientList>(),
         "Each row sums the connections to all brokers that have the same user, address, client id and software.\n"
         "IN and OUT are the bytes of records that the client produces and consumes. Use -o json to see all of its\n"
         "topics. You need the Describe permission on the cluster.\n"
         "\nExamples:\n  moldau client list\n  moldau client list -o json");
-    command.callback([&plan] { plan.command = ClientList(); });
 }
 
 void define_cluster(CLI::App& root, Plan& plan) {
-    CLI::App& cluster = *root.add_subcommand(
-        "cluster", "Show the cluster's health, quorum and features; balance, drain and remove brokers");
-    cluster.require_subcommand(1);
+    CLI::App& cluster = add_command_group(
+        root, "cluster", "Show the cluster's health, quorum and features; balance, drain and remove brokers");
     define_cluster_command<ClusterId>(cluster, plan, "id", "Show the cluster's id",
                                       "Examples:\n  moldau cluster id -b 127.0.0.1:9092");
     define_cluster_command<ClusterDescribe>(cluster, plan, "describe", "Show the nodes",

@@ -48,8 +48,7 @@ CommandModel model_of(const CLI::App& command) {
 
 void define_completion(CLI::App& root, std::string& generated) {
     CLI::App& completion =
-        *root.add_subcommand("completion", "Print a completion script for a shell, or the manual page");
-    completion.require_subcommand(1);
+        add_command_group(root, "completion", "Print a completion script for a shell, or the manual page");
     const auto add = [&](const char* name, const char* help, const char* examples, auto generate) {
         CLI::App& command = *completion.add_subcommand(name, help);
         command.footer(examples);

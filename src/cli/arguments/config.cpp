@@ -127,8 +127,7 @@ void add_changes(CLI::App& command, KeyValues& add, std::vector<std::string>& re
 }
 
 void define_config(CLI::App& root, Plan& plan) {
-    CLI::App& config = *root.add_subcommand("config", "Show and alter configurations of topics, brokers and groups");
-    config.require_subcommand(1);
+    CLI::App& config = add_command_group(root, "config", "Show and alter configurations of topics, brokers and groups");
     define_config_describe(config, plan);
     define_config_alter(config, plan);
 }

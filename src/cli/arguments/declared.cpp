@@ -34,18 +34,16 @@ void define_declared(CLI::App& root, Plan& plan) {
         ->type_name("FILE");
     add_connect_options(apply, plan);
     add_registry_option(apply, plan);
-    apply.footer(
-        "If a file has a mistake, nothing is changed and the exit code is 2.\n\nExamples:\n"
-        "  moldau apply -f cluster.yaml\n  moldau apply -f cluster.yaml --prune --execute\n"
-        "  kubectl get kafkatopics,kafkausers,secrets -o yaml | moldau apply -f -");
-    apply.callback([asked, &plan] { plan.command = *asked; });
+    finish_command(apply, plan, asked,
+                   "If a file has a mistake, nothing is changed and the exit code is 2.\n\nExamples:\n"
+                   "  moldau apply -f cluster.yaml\n  moldau apply -f cluster.yaml --prune --execute\n"
+                   "  kubectl get kafkatopics,kafkausers,secrets -o yaml | moldau apply -f -");
 
     CLI::App& command =
         *root.add_subcommand("export", "Print topics, settings, ACLs, quotas and schemas for 'moldau apply'");
     add_connect_options(command, plan, false);
     add_registry_option(command, plan);
-    command.footer("Examples:\n  moldau export > cluster.yaml");
-    command.callback([&plan] { plan.command = Export(); });
+    finish_command(command, plan, std::make_shared<Export>(), "Examples:\n  moldau export > cluster.yaml");
 }
 
 }  // namespace moldau::cli

@@ -55,6 +55,23 @@ void define_completion(CLI::App& root, std::string& generated);
 /// --bootstrap, --timeout, --command-config, --profile and, where `with_output`, --output.
 void add_connect_options(CLI::App& command, Plan& plan, bool with_output = true);
 
+/// Adds a command that only has subcommands.
+CLI::App& add_command_group(CLI::App& parent, const std::string& name, const std::string& help);
+
+/// Ends the definition of a command: parsing it makes `asked` the plan's command. `footer` follows the options' help.
+template <class Asked>
+void finish_command(CLI::App& command, Plan& plan, std::shared_ptr<Asked> asked, const std::string& footer) {
+    command.footer(footer);
+    command.callback([asked, &plan] { plan.command = *asked; });
+}
+
+/// The same for a command that connects to brokers, whose last options say how.
+template <class Asked>
+void finish_online(CLI::App& command, Plan& plan, std::shared_ptr<Asked> asked, const std::string& footer) {
+    add_connect_options(command, plan);
+    finish_command(command, plan, asked, footer);
+}
+
 /// --profile. Requires: the command has --command-config.
 void add_profile_option(CLI::App& command, Plan& plan);
 /// --accept-loss, for the records that tables lack.

@@ -51,10 +51,9 @@ void define_group_list(CLI::App& group, Plan& plan) {
                "Only groups in these states, separated by commas, such as stable,empty");
     add_filter(command, "--type", asked->types, parse_group_types,
                "Only groups of these types, separated by commas, such as classic");
-    add_connect_options(command, plan);
-    command.footer(
+    finish_online(
+        command, plan, asked,
         "Examples:\n  moldau group list\n  moldau group list --state stable,empty\n  moldau group list -o json");
-    command.callback([asked, &plan] { plan.command = *asked; });
 }
 
 constexpr const char* after_a_commit =
@@ -197,9 +196,8 @@ void define_group_delete_offsets(CLI::App& group, Plan& plan) {
         *group.add_subcommand("delete-offsets", "Delete a group's committed offsets for the named topics");
     add_group(command, asked->group, "Name of the group")->required();
     add_topic_partitions(command, asked->topics, "A topic, or some of its partitions; may be repeated")->required();
-    add_connect_options(command, plan);
-    command.footer(fmt::format("{}  moldau group delete-offsets readers --topic orders:0", after_a_commit));
-    command.callback([asked, &plan] { plan.command = *asked; });
+    finish_online(command, plan, asked,
+                  fmt::format("{}  moldau group delete-offsets readers --topic orders:0", after_a_commit));
 }
 
 void define_group_redrive(CLI::App& group, Plan& plan) {
@@ -210,18 +208,16 @@ void define_group_redrive(CLI::App& group, Plan& plan) {
     command.add_option("--from", asked->from, "The dead-letter topic (default: the one in the group's settings)")
         ->type_name("TOPIC");
     command.add_flag("--execute", asked->execute, "Send the records; without it they are only counted");
-    add_connect_options(command, plan);
-    command.footer(
+    finish_online(
+        command, plan, asked,
         "Each record is appended to its partition again, so all groups of the topic read it once more. The command\n"
         "stores its progress as the offsets of the consumer group GROUP.redrive.");
-    command.callback([asked, &plan] { plan.command = *asked; });
 }
 
 }  // namespace
 
 void define_group(CLI::App& root, Plan& plan) {
-    CLI::App& group = *root.add_subcommand("group", "List, describe, reset and delete groups of every kind");
-    group.require_subcommand(1);
+    CLI::App& group = add_command_group(root, "group", "List, describe, reset and delete groups of every kind");
     define_group_list(group, plan);
     define_group_describe(group, plan);
     define_group_reset(group, plan);

@@ -43,8 +43,7 @@ void add_decoders(CLI::App& command, LogDump& asked) {
 }  // namespace
 
 void define_log(CLI::App& root, Plan& plan) {
-    CLI::App& log = *root.add_subcommand("log", "Inspect the partitions' log files on this machine");
-    log.require_subcommand(1);
+    CLI::App& log = add_command_group(root, "log", "Inspect the partitions' log files on this machine");
 
     auto asked = std::make_shared<LogDump>();
     CLI::App& command = *log.add_subcommand("dump", "Print segments, indexes and snapshots of a partition");

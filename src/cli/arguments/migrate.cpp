@@ -3,20 +3,17 @@
 namespace moldau::cli {
 
 void define_migrate(CLI::App& root, Plan& plan) {
-    CLI::App& migrate = *root.add_subcommand(
-        "migrate", "Check and monitor the replacement of an Apache Kafka cluster's nodes by Moldau");
-    migrate.require_subcommand(1);
+    CLI::App& migrate = add_command_group(
+        root, "migrate", "Check and monitor the replacement of an Apache Kafka cluster's nodes by Moldau");
 
     auto checked = std::make_shared<MigrateCheck>();
     CLI::App& check = *migrate.add_subcommand("check", "List the obstacles to migrating the cluster to Moldau");
     check
         .add_option("-c,--config", checked->configs, "The server.properties of a node on this machine; may be repeated")
         ->type_name("FILE");
-    add_connect_options(check, plan);
-    check.footer(
-        "It changes nothing. The exit code is 1 if there are obstacles.\n\nExamples:\n"
-        "  moldau migrate check -b kafka1:9092 --config /etc/kafka/server.properties");
-    check.callback([checked, &plan] { plan.command = *checked; });
+    finish_online(check, plan, checked,
+                  "It changes nothing. The exit code is 1 if there are obstacles.\n\nExamples:\n"
+                  "  moldau migrate check -b kafka1:9092 --config /etc/kafka/server.properties");
 
     auto asked = std::make_shared<MigrateStatus>();
     CLI::App& status = *migrate.add_subcommand(
@@ -27,13 +24,12 @@ void define_migrate(CLI::App& root, Plan& plan) {
             "Check whether this node can be stopped safely; the command does not stop it")
         ->check(whole_number(0));
     add_wait(status, asked->wait, "Check again until the node can be stopped, at most for this long (default 10m)");
-    add_connect_options(status, plan);
-    status.footer(
+    finish_online(
+        status, plan, asked,
         "The exit code is 0 if the node can be stopped safely. Without --node, it is 0 if you can stop any single "
         "node.\n\n"
         "Examples:\n"
         "  moldau migrate status\n  moldau migrate status --node 2 --wait");
-    status.callback([asked, &plan] { plan.command = *asked; });
 }
 
 }  // namespace moldau::cli

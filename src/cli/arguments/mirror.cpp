@@ -197,10 +197,9 @@ void define_mirror_verb(CLI::App& group, Plan& plan, const MirrorVerbRow& row) {
                      "How long to wait for the change to complete (default 10m)");
     }
     if (!shows) command.add_flag("--execute", asked->executes, "Make the change; otherwise it is only shown");
-    add_connect_options(command, plan);
-    command.footer(fmt::format("Examples:\n  moldau {} {}{}{}", group.get_name(), row.name,
-                               *row.example == '\0' ? "" : " ", row.example));
-    command.callback([asked, &plan] { plan.command = *asked; });
+    finish_online(command, plan, asked,
+                  fmt::format("Examples:\n  moldau {} {}{}{}", group.get_name(), row.name,
+                              *row.example == '\0' ? "" : " ", row.example));
 }
 
 }  // namespace
@@ -210,9 +209,8 @@ void define_cluster_tails(CLI::App& cluster, Plan& plan) {
 }
 
 void define_mirrors(CLI::App& root, Plan& plan) {
-    CLI::App& group =
-        *root.add_subcommand("mirror", "Copy topics from another cluster with the same offsets, and fail over from it");
-    group.require_subcommand(1);
+    CLI::App& group = add_command_group(
+        root, "mirror", "Copy topics from another cluster with the same offsets, and fail over from it");
     for (const MirrorVerbRow& row : mirror_verbs) define_mirror_verb(group, plan, row);
 }
 

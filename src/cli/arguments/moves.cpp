@@ -21,13 +21,6 @@ CLI::Option* add_broker_id(CLI::App& command, const char* flag, NodeId& target, 
         ->type_name("ID");
 }
 
-template <class Asked>
-void finish_definition(CLI::App& command, Plan& plan, std::shared_ptr<Asked> asked, const std::string& examples) {
-    add_connect_options(command, plan);
-    command.footer(examples);
-    command.callback([asked, &plan] { plan.command = MoveCommand(*asked); });
-}
-
 void define_move(CLI::App& partition, Plan& plan) {
     auto asked = std::make_shared<PartitionMove>();
     CLI::App& command = *partition.add_subcommand("move", "Move replicas to other brokers or log directories");
@@ -57,12 +50,12 @@ void define_move(CLI::App& partition, Plan& plan) {
     broker->needs(topics, directory)->excludes(replicas, from);
     directory->type_name("DIR")->needs(broker);
     add_move_options(command, asked->options);
-    finish_definition(command, plan, asked,
-                      std::string(plan_footer) +
-                          "  moldau partition move orders:0 --replicas 2,3,4\n"
-                          "  moldau partition move 'logs-.*' --from 2 --to 4 --throttle 50MiB --execute\n"
-                          "  moldau partition move orders --broker 2 --log-dir /mnt/disk2 --execute\n"
-                          "  moldau partition move --from-file plan.json --execute");
+    finish_online(command, plan, asked,
+                  std::string(plan_footer) +
+                      "  moldau partition move orders:0 --replicas 2,3,4\n"
+                      "  moldau partition move 'logs-.*' --from 2 --to 4 --throttle 50MiB --execute\n"
+                      "  moldau partition move orders --broker 2 --log-dir /mnt/disk2 --execute\n"
+                      "  moldau partition move --from-file plan.json --execute");
     command.callback([asked, within, &plan] {
         if (within->broker != no_node) {
             plan.command =
@@ -80,7 +73,7 @@ void define_moves(CLI::App& partition, Plan& plan) {
     CLI::App& command = *partition.add_subcommand("moves", "Show the running replica moves (partition reassignments)");
     command.add_flag("--wait", asked->waits,
                      "Wait for the moves to finish, then remove their throttle and elect the preferred leaders");
-    finish_definition(command, plan, asked, "Examples:\n  moldau partition moves\n  moldau partition moves --wait");
+    finish_online(command, plan, asked, "Examples:\n  moldau partition moves\n  moldau partition moves --wait");
 }
 
 void define_cancel(CLI::App& partition, Plan& plan) {
@@ -89,7 +82,7 @@ void define_cancel(CLI::App& partition, Plan& plan) {
         "cancel", "Cancel the running moves of the named topics, or all moves with --all, and remove their throttle");
     auto* topics = add_partition_filters(command, asked->filters, "Topics, or partitions such as orders:0,1");
     auto* all = command.add_flag_callback("--all", [] {}, "Cancel the running moves of all topics")->excludes(topics);
-    finish_definition(command, plan, asked, "Examples:\n  moldau partition cancel --all");
+    finish_online(command, plan, asked, "Examples:\n  moldau partition cancel --all");
     command.callback([asked, all, &plan] {
         if (asked->filters.empty() && all->empty()) throw CLI::RequiredError("TOPIC, or --all,");
         plan.command = MoveCommand(*asked);
@@ -105,7 +98,7 @@ void define_elect(CLI::App& partition, Plan& plan) {
             "--unclean", asked->is_unclean,
             "Elect an out-of-sync replica for partitions that have no leader. Records that this replica lacks are lost")
         ->needs(topics);
-    finish_definition(command, plan, asked, "Examples:\n  moldau partition elect");
+    finish_online(command, plan, asked, "Examples:\n  moldau partition elect");
 }
 
 }  // namespace
@@ -121,8 +114,7 @@ std::array<CLI::Option*, 3> add_move_options(CLI::App& command, MoveOptions& opt
 }
 
 void define_partition(CLI::App& root, Plan& plan) {
-    CLI::App& partition = *root.add_subcommand("partition", "Move replicas between brokers, and elect leaders");
-    partition.require_subcommand(1);
+    CLI::App& partition = add_command_group(root, "partition", "Move replicas between brokers, and elect leaders");
     define_move(partition, plan);
     define_moves(partition, plan);
     define_cancel(partition, plan);
@@ -130,11 +122,10 @@ void define_partition(CLI::App& root, Plan& plan) {
 }
 
 void define_balancer(CLI::App& root, Plan& plan) {
-    CLI::App& group = *root.add_subcommand("balancer", "Let the cluster move replicas and leaders by itself");
-    group.require_subcommand(1);
+    CLI::App& group = add_command_group(root, "balancer", "Let the cluster move replicas and leaders by itself");
     const auto define = [&](BalancerVerb verb, const char* name, const char* help) {
-        finish_definition(*group.add_subcommand(name, help), plan, std::make_shared<BalancerVerb>(verb),
-                          fmt::format("Examples:\n  moldau balancer {}", name));
+        finish_online(*group.add_subcommand(name, help), plan, std::make_shared<BalancerVerb>(verb),
+                      fmt::format("Examples:\n  moldau balancer {}", name));
     };
     define(BalancerVerb::status, "status", "Show the balancer's state, and its latest moves with their reasons");
     define(BalancerVerb::enable, "enable", "Turn the balancer on (sets moldau.balance.enable for all brokers)");
@@ -152,17 +143,17 @@ void define_cluster_moves(CLI::App& cluster, Plan& plan) {
             "Give all topics at least this many replicas. With 3 or more, a min.insync.replicas of 1 is raised to 2")
         ->check(whole_number(1, std::numeric_limits<std::int16_t>::max()));
     add_move_options(balancing, balance->options);
-    finish_definition(balancing, plan, balance,
-                      std::string(plan_footer) +
-                          "  moldau cluster balance\n"
-                          "  moldau cluster balance --throttle 50MiB --execute");
+    finish_online(balancing, plan, balance,
+                  std::string(plan_footer) +
+                      "  moldau cluster balance\n"
+                      "  moldau cluster balance --throttle 50MiB --execute");
 
     auto drain = std::make_shared<ClusterDrain>();
     CLI::App& draining = *cluster.add_subcommand(
         "drain", "Move partition leadership off a broker until you run this with --undo; its replicas stay");
     add_broker_id(draining, "BROKER", drain->broker, "The broker's id")->required()->option_text(" ");
     draining.add_flag("--undo", drain->is_undone, "Let the broker lead partitions again");
-    finish_definition(
+    finish_online(
         draining, plan, drain,
         "The broker keeps its replicas, and stays drained across restarts. The exit code is 1 if it still leads\n"
         "a partition.\n\nExamples:\n  moldau cluster drain 2\n  moldau cluster drain 2 --undo");
@@ -180,8 +171,8 @@ void define_cluster_moves(CLI::App& cluster, Plan& plan) {
         ->required()
         ->option_text(" ");
     add_move_options(emptying, decommission->options);
-    finish_definition(emptying, plan, decommission,
-                      std::string(plan_footer) + "  moldau cluster decommission 4 5 --throttle 50MiB --execute");
+    finish_online(emptying, plan, decommission,
+                  std::string(plan_footer) + "  moldau cluster decommission 4 5 --throttle 50MiB --execute");
 }
 
 }  // namespace moldau::cli

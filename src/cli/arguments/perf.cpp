@@ -25,11 +25,10 @@ void define_perf(CLI::App& root, Plan& plan) {
         .add_option_function<std::string>(
             "-a,--acks", [asked](const std::string& text) { asked->acks = text == "1" ? 1 : -1; }, "all (default) or 1")
         ->check(CLI::IsMember({"all", "-1", "1"}));
-    add_connect_options(command, plan);
-    command.footer(
+    finish_online(
+        command, plan, asked,
         "One client writes as fast as it can, which slows other clients down. The topic is deleted at the end.\n"
         "\nExamples:\n  moldau perf --records 10000 --record-size 100");
-    command.callback([asked, &plan] { plan.command = *asked; });
 }
 
 }  // namespace moldau::cli

@@ -82,8 +82,7 @@ void add_restore_options(CLI::App& command, RemoteCommand& asked) {
 
 void define_remote(CLI::App& root, Plan& plan) {
     CLI::App& group =
-        *root.add_subcommand("remote", "Inspect the bucket or directory of tiered topics, and restore from it");
-    group.require_subcommand(1);
+        add_command_group(root, "remote", "Inspect the bucket or directory of tiered topics, and restore from it");
     const auto define = [&](RemoteCommand::Verb verb, const char* name, const char* help, const char* remark) {
         const auto asked = std::make_shared<RemoteCommand>(verb);
         CLI::App& command = *group.add_subcommand(name, help);
@@ -102,9 +101,9 @@ void define_remote(CLI::App& root, Plan& plan) {
         } else {
             add_output_option(command, plan);
         }
-        command.footer(fmt::format("{}\n\nExamples:\n  moldau remote {}{} --config server.properties", remark, name,
+        finish_command(command, plan, asked,
+                       fmt::format("{}\n\nExamples:\n  moldau remote {}{} --config server.properties", remark, name,
                                    verb == RemoteCommand::Verb::forget ? " lr7z_0A1T7-rB_TesGAw1g" : ""));
-        command.callback([asked, &plan] { plan.command = *asked; });
     };
     define(RemoteCommand::Verb::check, "check", "Test the store's address, credentials and permissions",
            "It writes two small objects and deletes them again.");
@@ -130,11 +129,10 @@ void define_remote(CLI::App& root, Plan& plan) {
     CLI::App& command = *group.add_subcommand(
         "new-generation", "Let a cluster that is locked out of its store continue with backups of its own");
     command.add_flag("--execute", asked->executes, "Begin the generation; without it, only show what would happen");
-    add_connect_options(command, plan);
-    command.footer(
+    finish_online(
+        command, plan, asked,
         "A cluster is locked out when another copy of its disks has written a later backup. The command deletes\n"
         "nothing, and needs AlterConfigs on the cluster.\n\nExamples:\n  moldau remote new-generation --execute");
-    command.callback([asked, &plan] { plan.command = *asked; });
 }
 
 }  // namespace moldau::cli

@@ -47,9 +47,8 @@ void add_rule_parts(CLI::App& command, RuleCommand& asked) {
 
 void define_rules(CLI::App& root, Plan& plan) {
     using enum RuleCommand::Verb;
-    CLI::App& group =
-        *root.add_subcommand("rule", "Limit the names, partition counts, replication factors and settings of topics");
-    group.require_subcommand(1);
+    CLI::App& group = add_command_group(
+        root, "rule", "Limit the names, partition counts, replication factors and settings of topics");
     const auto define = [&](RuleCommand::Verb verb, const char* name, const char* help, const char* notes) {
         const auto asked = std::make_shared<RuleCommand>(verb);
         CLI::App& command = *group.add_subcommand(name, help);

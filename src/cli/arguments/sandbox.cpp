@@ -42,16 +42,17 @@ void define_node_command(CLI::App& sandbox, Plan& plan, const std::string& verb,
     add_duration(command, "--timeout", plan.connect.timeout, parse_timeout,
                  "How long to wait for the cluster (default 30s)");
     add_json_flag(command, plan);
-    command.footer(fmt::format(
-        "{}MOLDAU_SANDBOX chooses the sandbox. You need not set it if only one of your sandboxes is running.\n\n"
-        "Examples:\n"
-        "  moldau sandbox {}{}",
-        is_status
-            ? ""
-            : "The command returns once the cluster has reacted: partitions have running leaders, and their running\n"
-              "replicas are in sync. While a majority of controllers is down, it returns at once.\n",
-        verb, is_status ? " --json" : " 2"));
-    command.callback([asked, &plan] { plan.command = *asked; });
+    finish_command(
+        command, plan, asked,
+        fmt::format(
+            "{}MOLDAU_SANDBOX chooses the sandbox. You need not set it if only one of your sandboxes is running.\n\n"
+            "Examples:\n"
+            "  moldau sandbox {}{}",
+            is_status ? ""
+                      : "The command returns once the cluster has reacted: partitions have running leaders, and their "
+                        "running\n"
+                        "replicas are in sync. While a majority of controllers is down, it returns at once.\n",
+            verb, is_status ? " --json" : " 2"));
 }
 
 void add_sandbox_options(CLI::App& sandbox, SandboxRun& asked) {

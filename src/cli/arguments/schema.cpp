@@ -48,8 +48,7 @@ void finish_schema_command(CLI::App& command, Plan& plan, std::shared_ptr<Asked>
         ->type_name("FILE");
     add_profile_option(command, plan);
     add_output_option(command, plan);
-    command.footer(footer_text);
-    command.callback([asked, &plan] { plan.command = SchemaCommand(*asked); });
+    finish_command(command, plan, asked, footer_text);
 }
 
 void add_schema_file(CLI::App& command, std::string& subject, SchemaFile& file) {
@@ -194,8 +193,7 @@ void add_schema_options(CLI::App& command, Plan& plan, Produce& asked) {
 }
 
 void define_schema(CLI::App& root, Plan& plan) {
-    CLI::App& group = *root.add_subcommand("schema", "List, register, check and delete the schemas of the registry");
-    group.require_subcommand(1);
+    CLI::App& group = add_command_group(root, "schema", "List, register, check and delete the schemas of the registry");
     define_schema_list(group, plan);
     define_schema_get(group, plan);
     define_schema_register(group, plan);

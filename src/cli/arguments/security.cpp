@@ -40,12 +40,11 @@ void define_user_set(CLI::App& user, Plan& plan, const std::string& verb, const 
     command.add_option("--iterations", asked->iterations, "Iterations of the password hash (default 4096)")
         ->check(whole_number(4096, 16384));
     add_connect_options(command, plan, false);
-    command.footer(
-        fmt::format("Without a flag for the password, the command prompts for it.\n\nExamples:\n"
-                    "  moldau user {0} alice --write-config alice.properties\n"
-                    "  moldau user {0} bob --password-env BOB_PASSWORD",
-                    verb));
-    command.callback([asked, &plan] { plan.command = SecurityCommand(*asked); });
+    finish_command(command, plan, asked,
+                   fmt::format("Without a flag for the password, the command prompts for it.\n\nExamples:\n"
+                               "  moldau user {0} alice --write-config alice.properties\n"
+                               "  moldau user {0} bob --password-env BOB_PASSWORD",
+                               verb));
 }
 
 void add_quota_entity(CLI::App& command, QuotaEntity& entity) {
@@ -148,12 +147,12 @@ void define_security_init(CLI::App& security, Plan& plan) {
         ->type_name("DIR");
     command.add_option("--days", asked->days, "How long the nodes' certificates are valid (default 730)")
         ->check(whole_number(1, 7000));
-    command.footer(
+    finish_command(
+        command, plan, asked,
         "The first three nodes are also the controllers. Nodes that share a host get the following "
         "ports.\n\nExamples:\n"
         "  moldau security init secure\n"
         "  moldau security init secure --hosts node1,node2,node3 --node-dir /etc/moldau --log-dir /var/lib/moldau");
-    command.callback([asked, &plan] { plan.command = *asked; });
 }
 
 CLI::Option* add_token_owner(CLI::App& command, std::string& owner, const std::string& help) {
@@ -163,15 +162,12 @@ CLI::Option* add_token_owner(CLI::App& command, std::string& owner, const std::s
 }
 
 void define_tokens(CLI::App& root, Plan& plan) {
-    CLI::App& token = *root.add_subcommand("token", "List and expire delegation tokens");
-    token.require_subcommand(1);
+    CLI::App& token = add_command_group(root, "token", "List and expire delegation tokens");
 
     auto listing = std::make_shared<TokenList>();
     CLI::App& list = *token.add_subcommand("list", "List the tokens that you may describe, without their secrets");
     add_token_owner(list, listing->owner, "Only the tokens of this user");
-    add_connect_options(list, plan);
-    list.footer("Examples:\n  moldau token list --owner alice");
-    list.callback([listing, &plan] { plan.command = SecurityCommand(*listing); });
+    finish_online(list, plan, listing, "Examples:\n  moldau token list --owner alice");
 
     auto asked = std::make_shared<TokenExpire>();
     CLI::App& expire = *token.add_subcommand("expire", "Expire tokens now");
@@ -191,47 +187,39 @@ void define_tokens(CLI::App& root, Plan& plan) {
 }  // namespace
 
 void define_users(CLI::App& root, Plan& plan) {
-    CLI::App& user = *root.add_subcommand("user", "Create, list and delete users who log in by SCRAM");
-    user.require_subcommand(1);
+    CLI::App& user = add_command_group(root, "user", "Create, list and delete users who log in by SCRAM");
     define_user_set(user, plan, "create", "Create a user");
     define_user_set(user, plan, "alter", "Replace a user's password");
 
     CLI::App& list = *user.add_subcommand("list", "List the users and their mechanisms");
-    add_connect_options(list, plan);
-    list.footer("Examples:\n  moldau user list");
-    list.callback([&plan] { plan.command = SecurityCommand(UserList{}); });
+    finish_online(list, plan, std::make_shared<UserList>(), "Examples:\n  moldau user list");
 
     auto asked = std::make_shared<UserDelete>();
     CLI::App& removal = *user.add_subcommand("delete", "Delete a user's passwords and delegation tokens");
     add_user_name(removal, asked->name);
     add_connect_options(removal, plan, false);
-    removal.footer(
-        "The user's open connections keep working, so revoke the user's ACLs too.\n\n"
-        "Examples:\n"
-        "  moldau user delete alice\n"
-        "  moldau acl revoke alice --all");
-    removal.callback([asked, &plan] { plan.command = SecurityCommand(*asked); });
+    finish_command(removal, plan, asked,
+                   "The user's open connections keep working, so revoke the user's ACLs too.\n\n"
+                   "Examples:\n"
+                   "  moldau user delete alice\n"
+                   "  moldau acl revoke alice --all");
 
     define_tokens(root, plan);
 }
 
 void define_quotas(CLI::App& root, Plan& plan) {
-    CLI::App& quota = *root.add_subcommand("quota", "Limit the throughput, requests and connections of clients");
-    quota.require_subcommand(1);
+    CLI::App& quota = add_command_group(root, "quota", "Limit the throughput, requests and connections of clients");
     auto asked = std::make_shared<QuotaList>();
     CLI::App& list = *quota.add_subcommand("list", "List quotas");
     add_quota_entity(list, asked->entity);
-    add_connect_options(list, plan);
-    list.footer("Examples:\n  moldau quota list");
-    list.callback([asked, &plan] { plan.command = SecurityCommand(*asked); });
+    finish_online(list, plan, asked, "Examples:\n  moldau quota list");
     define_quota_change(quota, plan, false);
     define_quota_change(quota, plan, true);
 }
 
 void define_security(CLI::App& root, Plan& plan) {
     CLI::App& security =
-        *root.add_subcommand("security", "Set up a secured cluster, and test a client's connection to it");
-    security.require_subcommand(1);
+        add_command_group(root, "security", "Set up a secured cluster, and test a client's connection to it");
     define_security_init(security, plan);
 
     auto renewal = std::make_shared<SecurityRenew>();
@@ -240,14 +228,14 @@ void define_security(CLI::App& root, Plan& plan) {
     renew.add_option("DIR", renewal->directory, "The directory that 'moldau security init' wrote")->required();
     renew.add_option("--days", renewal->days, "How many days the certificates are valid (default 730)")
         ->check(whole_number(1, 7000));
-    renew.footer("Running nodes reload their node.pem within seconds.\n\nExamples:\n  moldau security renew secure");
-    renew.callback([renewal, &plan] { plan.command = *renewal; });
+    finish_command(renew, plan, renewal,
+                   "Running nodes reload their node.pem within seconds.\n\nExamples:\n  moldau security renew secure");
 
     CLI::App& check =
         *security.add_subcommand("check", "Try TCP, TLS and the login step by step, at each bootstrap server");
     add_connect_options(check, plan, false);
-    check.footer("Examples:\n  moldau security check --command-config secure/admin.properties");
-    check.callback([&plan] { plan.command = SecurityCommand(SecurityCheck{}); });
+    finish_command(check, plan, std::make_shared<SecurityCheck>(),
+                   "Examples:\n  moldau security check --command-config secure/admin.properties");
 }
 
 }  // namespace moldau::cli

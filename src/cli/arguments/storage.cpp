@@ -11,10 +11,9 @@ CLI::Validator not_empty() {
 
 void define_tails(CLI::App& storage, Plan& plan) {
     using Action = StorageTails::Action;
-    CLI::App& tails = *storage.add_subcommand(
-        "tails",
+    CLI::App& tails = add_command_group(
+        storage, "tails",
         "Manage this node's saved tails: committed records that it cut from its logs because the leader lacked them");
-    tails.require_subcommand(1);
     auto asked = std::make_shared<StorageTails>();
     const auto add = [&](Action action, const std::string& name, const std::string& help, std::string_view example) {
         CLI::App* command = tails.add_subcommand(name, help);
@@ -52,8 +51,8 @@ void define_declaration(CLI::App& storage, Plan& plan, StorageDeclare::Statement
         ->required()
         ->check(not_empty())
         ->type_name("FILE");
-    command.footer(fmt::format("{}\n\nExamples:\n  moldau storage {} -c server.properties", details, name));
-    command.callback([asked, &plan] { plan.command = *asked; });
+    finish_command(command, plan, asked,
+                   fmt::format("{}\n\nExamples:\n  moldau storage {} -c server.properties", details, name));
 }
 
 void define_format(CLI::App& storage, Plan& plan) {
@@ -91,14 +90,14 @@ void define_format(CLI::App& storage, Plan& plan) {
         ->allow_extra_args(false);
     command.add_flag("-g,--ignore-formatted", asked->ignore_formatted,
                      "Skip directories that are already formatted, instead of failing");
-    command.footer(
+    finish_command(
+        command, plan, asked,
         "All nodes of a cluster get the same --cluster-id and the same --initial-controllers. A directory id comes "
         "from\n"
         "'moldau storage random-uuid'; each controller needs its own.\n"
         "\nExamples:\n"
         "  moldau storage format --standalone -t $(moldau storage random-uuid) -c config/server.properties\n"
         "  moldau storage format -t $CLUSTER -I 1@node1:9093:$A,2@node2:9093:$B,3@node3:9093:$C -c server.properties");
-    command.callback([asked, &plan] { plan.command = *asked; });
 }
 
 void define_repair(CLI::App& storage, Plan& plan) {
@@ -117,18 +116,17 @@ void define_repair(CLI::App& storage, Plan& plan) {
                      "Discard damaged records instead of recovering them from other replicas; use it only if those are "
                      "lost or damaged too");
     command.add_flag("--execute", asked->executes, "Make the repair; without it, only the plan is shown");
-    command.footer(
+    finish_command(
+        command, plan, asked,
         "It reads all records, and lists the offsets that would be lost. All other records keep their offsets.\n"
         "If another replica is in sync, nothing is lost: the node copies the partition again after its start.\n\n"
         "Examples:\n  moldau storage repair config/server.properties");
-    command.callback([asked, &plan] { plan.command = *asked; });
 }
 
 }  // namespace
 
 void define_storage(CLI::App& root, Plan& plan) {
-    CLI::App& storage = *root.add_subcommand("storage", "Format and inspect the log directories of this machine");
-    storage.require_subcommand(1);
+    CLI::App& storage = add_command_group(root, "storage", "Format and inspect the log directories of this machine");
     define_format(storage, plan);
 
     auto asked = std::make_shared<StorageInfo>();
@@ -137,8 +135,7 @@ void define_storage(CLI::App& root, Plan& plan) {
         ->required()
         ->check(not_empty())
         ->type_name("FILE");
-    info.footer("Examples:\n  moldau storage info -c config/server.properties");
-    info.callback([asked, &plan] { plan.command = *asked; });
+    finish_command(info, plan, asked, "Examples:\n  moldau storage info -c config/server.properties");
 
     auto checked = std::make_shared<StorageCheck>();
     CLI::App& check = *storage.add_subcommand(
@@ -151,8 +148,7 @@ void define_storage(CLI::App& root, Plan& plan) {
         ->check(not_empty())
         ->type_name("FILE")
         ->option_text(" ");
-    check.footer("Examples:\n  moldau storage check config/server.properties");
-    check.callback([checked, &plan] { plan.command = *checked; });
+    finish_command(check, plan, checked, "Examples:\n  moldau storage check config/server.properties");
 
     define_repair(storage, plan);
     define_tails(storage, plan);
@@ -179,14 +175,13 @@ void define_storage(CLI::App& root, Plan& plan) {
     configure.add_option("--default-log-dir", setup->default_data, "The log directory to use if no setting names one")
         ->type_name("DIR");
     configure.add_flag_callback("--no-format", [setup] { setup->formats = false; }, "Only write the file");
-    configure.footer(
+    finish_command(
+        configure, plan, setup,
         "The container's entry point runs this before the broker.\n\nExamples:\n"
         "  KAFKA_NODE_ID=1 KAFKA_LOG_DIRS=/var/lib/moldau/data moldau storage configure -c /tmp/server.properties");
-    configure.callback([setup, &plan] { plan.command = *setup; });
 
     CLI::App& random = *storage.add_subcommand("random-uuid", "Print a new random id");
-    random.footer("Examples:\n  moldau storage random-uuid");
-    random.callback([&plan] { plan.command = StorageRandomUuid{}; });
+    finish_command(random, plan, std::make_shared<StorageRandomUuid>(), "Examples:\n  moldau storage random-uuid");
 }
 
 }  // namespace moldau::cli

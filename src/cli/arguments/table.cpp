@@ -7,15 +7,12 @@
 namespace moldau::cli {
 
 void define_tables(CLI::App& root, Plan& plan) {
-    CLI::App& group = *root.add_subcommand("table", "Show, flush and resume the Apache Iceberg tables of topics");
-    group.require_subcommand(1);
+    CLI::App& group = add_command_group(root, "table", "Show, flush and resume the Apache Iceberg tables of topics");
 
     CLI::App& list = *group.add_subcommand("list", "List the tables with their writers, states and lags");
-    add_connect_options(list, plan);
-    list.footer(
-        "To give a topic a table, set its moldau.table.mode.\n\nExamples:\n"
-        "  moldau topic alter orders --add moldau.table.mode=schema\n  moldau table list");
-    list.callback([&plan] { plan.command = TableCommand(); });
+    finish_online(list, plan, std::make_shared<TableCommand>(),
+                  "To give a topic a table, set its moldau.table.mode.\n\nExamples:\n"
+                  "  moldau topic alter orders --add moldau.table.mode=schema\n  moldau table list");
 
     CLI::App& describe =
         *group.add_subcommand("describe", "Show a topic's Iceberg table and, if writing to it is stuck, the reason");

@@ -24,11 +24,9 @@ void define_create(CLI::App& topic, Plan& plan) {
                  "A topic configuration, key=value; may be repeated");
     command.add_flag("--if-not-exists", asked->if_not_exists, "Do not fail if a topic already exists");
     command.add_flag("--dry-run", asked->dry_run, "Check only, create nothing");
-    add_connect_options(command, plan);
-    command.footer(
-        "Examples:\n  moldau topic create orders\n"
-        "  moldau topic create refunds returns -p 12 -c retention.ms=7d");
-    command.callback([asked, &plan] { plan.command = *asked; });
+    finish_online(command, plan, asked,
+                  "Examples:\n  moldau topic create orders\n"
+                  "  moldau topic create refunds returns -p 12 -c retention.ms=7d");
 }
 
 void add_exclude_internal(CLI::App& command, bool& target) {
@@ -40,11 +38,10 @@ void define_list(CLI::App& topic, Plan& plan) {
     CLI::App& command = *topic.add_subcommand("list", "List topics with their retention");
     add_topics(command, "NAME,--topic", asked->names, parse_topics, "Names of the topics (default: all)");
     add_exclude_internal(command, asked->exclude_internal);
-    add_connect_options(command, plan);
-    command.footer(
+    finish_online(
+        command, plan, asked,
         "Examples, after 'moldau topic create logs-web logs-app':\n  moldau topic list\n  moldau topic list 'logs-.*'\n"
         "  moldau topic list -o json");
-    command.callback([asked, &plan] { plan.command = *asked; });
 }
 
 void define_describe(CLI::App& topic, Plan& plan) {
@@ -60,14 +57,13 @@ void define_describe(CLI::App& topic, Plan& plan) {
                      "List only partitions with fewer replicas in sync than min.insync.replicas");
     command.add_flag("--at-min-isr-partitions", only.at_min_isr,
                      "List only partitions with exactly min.insync.replicas in sync");
-    add_connect_options(command, plan);
-    command.footer(
+    finish_online(
+        command, plan, asked,
         "With several of the --…-partitions flags, a partition is listed if one of them applies. STATE names the worst "
         "that\napplies: offline, under-min-isr or under-replicated.\n"
         "\nExamples, after 'moldau topic create orders':\n  moldau topic describe orders\n  moldau topic describe "
         "orders "
         "-o json\n  moldau topic describe --under-replicated-partitions");
-    command.callback([asked, &plan] { plan.command = *asked; });
 }
 
 void define_alter(CLI::App& topic, Plan& plan) {
@@ -119,22 +115,20 @@ void define_delete(CLI::App& topic, Plan& plan) {
         command, plan,
         "Delete a topic even if some of its records are not in its Iceberg table yet; those records are lost");
     command.add_flag("--dry-run", asked->dry_run, "List the topics, delete nothing");
-    add_connect_options(command, plan);
-    command.footer(
+    finish_online(
+        command, plan, asked,
         "Patterns are regular expressions. They never match _schemas, and match internal topics only with --internal.\n"
         "No client can delete or trim a topic with the setting moldau.protected=true. Internal topics and _schemas\n"
         "have it by default.\n"
         "\nExamples, after 'moldau topic create orders logs-web logs-app':\n  moldau topic delete orders\n"
         "  moldau topic delete 'logs-.*' --dry-run\n  moldau topic delete 'logs-.*'");
-    command.callback([asked, &plan] { plan.command = *asked; });
 }
 
 }  // namespace
 
 void define_topic(CLI::App& root, Plan& plan) {
-    CLI::App& topic =
-        *root.add_subcommand("topic", "Create, list, describe, alter, trim and delete topics; show offsets and sizes");
-    topic.require_subcommand(1);
+    CLI::App& topic = add_command_group(
+        root, "topic", "Create, list, describe, alter, trim and delete topics; show offsets and sizes");
     define_create(topic, plan);
     define_list(topic, plan);
     define_describe(topic, plan);

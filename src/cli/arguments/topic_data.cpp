@@ -51,16 +51,16 @@ void define_offsets(CLI::App& topic, Plan& plan) {
             "first record at or after a time such as 2026-01-31T10:20:30Z, or 2h for two hours ago")
         ->type_name("TIME");
     add_exclude_internal_topics(command, asked->exclude_internal);
-    add_connect_options(command, plan);
-    command.footer(fmt::format(
-        "LOG START is the offset of the first record. LOG END is the offset that the next record will get.\n"
-        "If a partition has no record at or after --time, its offset is shown as '-'.\n"
-        "{}\n"
-        "Examples, after 'moldau topic create orders' and 'seq 1000 | moldau produce orders':\n"
-        "  moldau topic offsets orders\n  moldau topic offsets 'ord.*:0' --time 2h -o json\n  moldau topic "
-        "offsets --time latest",
-        partition_forms));
-    command.callback([asked, &plan] { plan.command = *asked; });
+    finish_online(
+        command, plan, asked,
+        fmt::format(
+            "LOG START is the offset of the first record. LOG END is the offset that the next record will get.\n"
+            "If a partition has no record at or after --time, its offset is shown as '-'.\n"
+            "{}\n"
+            "Examples, after 'moldau topic create orders' and 'seq 1000 | moldau produce orders':\n"
+            "  moldau topic offsets orders\n  moldau topic offsets 'ord.*:0' --time 2h -o json\n  moldau topic "
+            "offsets --time latest",
+            partition_forms));
 }
 
 void define_sizes(CLI::App& topic, Plan& plan) {
@@ -70,14 +70,12 @@ void define_sizes(CLI::App& topic, Plan& plan) {
                "The topics (default: all)");
     add_ids(command, "--brokers,--broker-list", asked->brokers, "Only these brokers, separated by commas");
     add_exclude_internal_topics(command, asked->exclude_internal);
-    add_connect_options(command, plan);
-    command.footer(
-        fmt::format("A topic's total includes all its replicas.\n"
-                    "{}\n"
-                    "Examples, after 'moldau topic create orders' and 'seq 1000 | moldau produce orders':\n"
-                    "  moldau topic sizes\n  moldau topic sizes orders -o json",
-                    partition_forms));
-    command.callback([asked, &plan] { plan.command = *asked; });
+    finish_online(command, plan, asked,
+                  fmt::format("A topic's total includes all its replicas.\n"
+                              "{}\n"
+                              "Examples, after 'moldau topic create orders' and 'seq 1000 | moldau produce orders':\n"
+                              "  moldau topic sizes\n  moldau topic sizes orders -o json",
+                              partition_forms));
 }
 
 void add_trim_targets(CLI::App& command, TrimTarget& target) {

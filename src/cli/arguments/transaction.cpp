@@ -41,26 +41,24 @@ void define_txn_list(CLI::App& txn, Plan& plan) {
     command.add_option_function<std::string>(
         "--pattern,--transactional-id-pattern", [asked](const std::string& text) { asked->pattern = text; },
         "Only ids that match this regular expression as a whole");
-    add_connect_options(command, plan);
-    command.footer(
+    finish_online(
+        command, plan, asked,
         "STATE is Empty before the first transaction, Ongoing while one is open, and CompleteCommit or CompleteAbort\n"
         "after it.\n"
         "\nExamples, after 'moldau topic create orders' and 'seq 1000 | moldau produce orders --transactional pay':\n"
         "  moldau txn list\n  moldau txn list --state ongoing --duration 5m\n"
         "  moldau txn list --pattern 'pay.*' -o json");
-    command.callback([asked, &plan] { plan.command = *asked; });
 }
 
 void define_txn_describe(CLI::App& txn, Plan& plan) {
     auto asked = std::make_shared<TransactionDescribe>();
     CLI::App& command = *txn.add_subcommand("describe", "Show the transactions of transactional ids");
     add_transactional_ids(command, asked->ids)->required();
-    add_connect_options(command, plan);
-    command.footer(
+    finish_online(
+        command, plan, asked,
         "PARTITIONS lists the partitions that the open transaction has written to, or that still lack its end marker.\n"
         "\nExamples, after 'moldau topic create orders' and 'seq 1000 | moldau produce orders --transactional pay':\n"
         "  moldau txn describe pay\n  moldau txn describe pay -o json");
-    command.callback([asked, &plan] { plan.command = *asked; });
 }
 
 void define_txn_producers(CLI::App& txn, Plan& plan) {
@@ -69,12 +67,10 @@ void define_txn_producers(CLI::App& txn, Plan& plan) {
     add_topic(command, "TOPIC", asked->topic, "The topic")->required();
     add_partition(command, asked->partition, "The partition")->required();
     add_broker(command, asked->broker, "Ask this broker's replica (default: the leader)");
-    add_connect_options(command, plan);
-    command.footer(
-        "TRANSACTION START is the first offset of the producer's open transaction.\n"
-        "\nExamples, after 'moldau topic create orders' and 'seq 1000 | moldau produce orders':\n"
-        "  moldau txn describe-producers orders --partition 0");
-    command.callback([asked, &plan] { plan.command = *asked; });
+    finish_online(command, plan, asked,
+                  "TRANSACTION START is the first offset of the producer's open transaction.\n"
+                  "\nExamples, after 'moldau topic create orders' and 'seq 1000 | moldau produce orders':\n"
+                  "  moldau txn describe-producers orders --partition 0");
 }
 
 void define_txn_find_hanging(CLI::App& txn, Plan& plan) {
@@ -164,19 +160,17 @@ void define_txn_fence(CLI::App& txn, Plan& plan) {
     CLI::App& command = *txn.add_subcommand(
         "force-terminate", "Abort the open transactions of transactional ids, and fence their producers");
     add_transactional_ids(command, asked->ids)->required();
-    add_connect_options(command, plan);
-    command.footer(
+    finish_online(
+        command, plan, asked,
         "A producer that still runs fails with PRODUCER_FENCED or INVALID_PRODUCER_EPOCH.\n"
         "\nExamples, after 'moldau topic create orders' and 'seq 1000 | moldau produce orders --transactional pay':\n"
         "  moldau txn force-terminate pay");
-    command.callback([asked, &plan] { plan.command = *asked; });
 }
 
 }  // namespace
 
 void define_transactions(CLI::App& root, Plan& plan) {
-    CLI::App& txn = *root.add_subcommand("txn", "List, describe and abort transactions");
-    txn.require_subcommand(1);
+    CLI::App& txn = add_command_group(root, "txn", "List, describe and abort transactions");
     define_txn_list(txn, plan);
     define_txn_describe(txn, plan);
     define_txn_producers(txn, plan);
