@@ -40,11 +40,8 @@ void define_add_controller(CLI::App& quorum, Plan& plan) {
 void define_remove_controller(CLI::App& quorum, Plan& plan) {
     auto asked = std::make_shared<RemoveController>();
     CLI::App& command = *quorum.add_subcommand("remove-controller", "Remove a controller from the quorum's voters");
-    command
-        .add_option_function<std::int32_t>(
-            "NODE,-i,--controller-id", [asked](std::int32_t id) { asked->node = NodeId(id); },
-            "Id of the controller, as the first argument or with --controller-id")
-        ->check(whole_number(0))
+    add_node_id(command, "NODE,-i,--controller-id", asked->node,
+                "Id of the controller, as the first argument or with --controller-id")
         ->required()
         ->option_text(" ");
     add_parsed<DirectoryId>(command, "-d,--controller-directory-id", asked->directory_id, parse_directory_id,
@@ -78,14 +75,8 @@ void define_features(CLI::App& cluster, Plan& plan) {
     });
     auto asked = std::make_shared<UpgradeFeatures>();
     CLI::App& command = *features.add_subcommand("upgrade", "Raise the levels of features");
-    command
-        .add_option_function<std::vector<std::string>>(
-            "LEVEL,--feature",
-            [asked](const std::vector<std::string>& texts) {
-                for (const std::string& text : texts)
-                    asked->levels.push_back(or_throw("--feature", parse_feature_level(text)));
-            },
-            "The new level as feature=level, as an argument or with --feature; may be repeated")
+    add_list(command, "LEVEL,--feature", "--feature", asked->levels, parse_feature_level,
+             "The new level as feature=level, as an argument or with --feature; may be repeated")
         ->required()
         ->option_text(" ");
     command.add_flag("--dry-run", asked->dry_run, "Check the upgrade, change nothing");
@@ -99,11 +90,7 @@ void define_unregister(CLI::App& cluster, Plan& plan) {
     CLI::App& command = *cluster.add_subcommand("unregister",
                                                 "Remove the registration of a broker that has stopped permanently. Its "
                                                 "replicas are not moved; 'cluster decommission' does that");
-    command
-        .add_option_function<std::int32_t>(
-            "BROKER,-i,--id", [asked](std::int32_t id) { asked->broker = NodeId(id); },
-            "Id of the broker, as the first argument or with --id")
-        ->check(whole_number(0))
+    add_node_id(command, "BROKER,-i,--id", asked->broker, "Id of the broker, as the first argument or with --id")
         ->required()
         ->option_text(" ");
     finish_online(command, plan, asked, "Examples:\n  moldau cluster unregister 4");

@@ -112,6 +112,13 @@ CLI::Option* add_parsed(CLI::App& command, const char* flag, Target& target, Par
         flag, [flag, &target, parse](const std::string& text) { target = T(or_throw(flag, parse(text))); }, help);
 }
 
+/// An option that takes the id of a node.
+template <class Target>
+CLI::Option* add_node_id(CLI::App& command, const char* flag, Target& target, const char* help) {
+    const auto take = [&target](std::int32_t id) { target = NodeId(id); };
+    return command.add_option_function<std::int32_t>(flag, take, help)->check(whole_number(0));
+}
+
 /// Takes off the carriage return that names from a list of Windows end in. No topic has one in its name.
 inline std::string without_carriage_return(std::string name) {
     if (name.ends_with('\r')) name.pop_back();
@@ -129,34 +136,31 @@ CLI::Option* add_topic(CLI::App& command, const std::string& place, Target& targ
 /// The flags that change settings: --add and --delete, and those of kafka-configs.
 void add_changes(CLI::App& command, KeyValues& add, std::vector<std::string>& remove);
 
+/// An option with several texts. `parse` reads one T or a list of them from each. `flag` names the option in errors.
+template <class T, class Parse>
+CLI::Option* add_list(CLI::App& command, const std::string& names, const char* flag, std::vector<T>& target,
+                      Parse parse, const std::string& help) {
+    const auto take = [flag, &target, parse](const std::vector<std::string>& texts) {
+        for (const std::string& text : texts) target.append_range(std::vector<T>{or_throw(flag, parse(text))});
+    };
+    return command.add_option_function<std::vector<std::string>>(names, take, help);
+}
+
 /// The topics that a command is for, as names, patterns and lists, which `parse` reads.
 template <class T, class Parse>
 CLI::Option* add_topics(CLI::App& command, const std::string& names, std::vector<T>& target, Parse parse,
                         const std::string& help) {
-    return command
-        .add_option_function<std::vector<std::string>>(
-            names,
-            [&target, parse](const std::vector<std::string>& texts) {
-                for (const std::string& text : texts)
-                    for (T& each : or_throw("--topic", parse(text))) target.push_back(std::move(each));
-            },
-            help + ", as arguments or with --topic. Takes comma-separated lists, and patterns such as 'logs-.*'")
+    constexpr const char* forms =
+        ", as arguments or with --topic. Takes comma-separated lists, and patterns such as 'logs-.*'";
+    return add_list(command, names, "--topic", target, parse, help + forms)
         ->transform(without_carriage_return)
         ->option_text(" ");
 }
 
-/// A flag that may be given several times. `parse` reads one or more T from each text.
+/// A flag that may be given several times.
 template <class T, class Parse>
 CLI::Option* add_repeated(CLI::App& command, const char* flag, std::vector<T>& target, Parse parse, const char* help) {
-    return command
-        .add_option_function<std::vector<std::string>>(
-            flag,
-            [flag, &target, parse](const std::vector<std::string>& texts) {
-                for (const std::string& text : texts)
-                    for (T& each : or_throw(flag, parse(text))) target.push_back(std::move(each));
-            },
-            help)
-        ->allow_extra_args(false);
+    return add_list(command, flag, flag, target, parse, help)->allow_extra_args(false);
 }
 
 }  // namespace moldau::cli

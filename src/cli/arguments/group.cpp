@@ -20,14 +20,7 @@ void check_groups(const std::vector<std::string>& groups, bool all, const char* 
 }
 
 CLI::Option* add_topic_partitions(CLI::App& command, std::vector<TopicPartitions>& target, const char* help) {
-    return command
-        .add_option_function<std::vector<std::string>>(
-            "-t,--topic",
-            [&target](const std::vector<std::string>& texts) {
-                for (const std::string& text : texts)
-                    target.push_back(or_throw("--topic", parse_topic_partitions(text)));
-            },
-            help)
+    return add_list(command, "-t,--topic", "--topic", target, parse_topic_partitions, help)
         ->type_name("TOPIC[:N,N]")
         ->allow_extra_args(false);
 }

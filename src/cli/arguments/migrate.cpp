@@ -18,11 +18,8 @@ void define_migrate(CLI::App& root, Plan& plan) {
     auto asked = std::make_shared<MigrateStatus>();
     CLI::App& status = *migrate.add_subcommand(
         "status", "Show which nodes run Kafka or Moldau, and whether each can be stopped safely");
-    status
-        .add_option_function<std::int32_t>(
-            "-n,--node", [asked](std::int32_t id) { asked->node = NodeId(id); },
-            "Check whether this node can be stopped safely; the command does not stop it")
-        ->check(whole_number(0));
+    add_node_id(status, "-n,--node", asked->node,
+                "Check whether this node can be stopped safely; the command does not stop it");
     add_wait(status, asked->wait, "Check again until the node can be stopped, at most for this long (default 10m)");
     finish_online(
         status, plan, asked,

@@ -15,10 +15,7 @@ CLI::Option* add_partition_filters(CLI::App& command, std::vector<PartitionFilte
 }
 
 CLI::Option* add_broker_id(CLI::App& command, const char* flag, NodeId& target, const char* help) {
-    return command.add_option_function<std::int32_t>(
-                      flag, [&target](std::int32_t id) { target = NodeId(id); }, help)
-        ->check(whole_number(0))
-        ->type_name("ID");
+    return add_node_id(command, flag, target, help)->type_name("ID");
 }
 
 void define_move(CLI::App& partition, Plan& plan) {

@@ -1,5 +1,7 @@
 #include <algorithm>
 
+#include <moldau/base/number.h>
+
 #include "arguments/definitions.h"
 #include "arguments/times.h"
 #include "topics/topic_pattern.h"
@@ -7,12 +9,6 @@
 namespace moldau::cli {
 
 namespace {
-
-std::int16_t acks_of(const std::string& text) {
-    if (text == "0") return 0;
-    if (text == "1") return 1;
-    return -1;
-}
 
 void add_record_options(CLI::App& command, Produce& asked) {
     const auto optional_text = [&command](const char* flag, std::optional<std::string>& target, const char* help) {
@@ -31,11 +27,7 @@ void add_record_options(CLI::App& command, Produce& asked) {
     command.add_flag("--raw", asked.raw,
                      "Send the bytes of each line unchanged. Without this flag, Windows carriage returns and a byte "
                      "order mark are removed, and input with the mark of UTF-16 is rejected");
-    const auto parse_header = [](std::string_view text) -> Result<KeyValues> {
-        MOLDAU_TRY(header, parse_key_value(text));
-        return KeyValues{std::move(header)};
-    };
-    add_repeated(command, "-H,--header", asked.headers, parse_header,
+    add_repeated(command, "-H,--header", asked.headers, parse_key_value,
                  "A header of every record, name=value; may be repeated");
 }
 
@@ -143,8 +135,8 @@ void define_produce(CLI::App& root, Plan& plan) {
     CLI::App& command = *root.add_subcommand("produce", "Send the lines of standard input as records");
     add_topic(command, "TOPIC", asked->topic, "The topic")->required();
     command
-        .add_option_function<std::int32_t>(
-            "-p,--partition", [asked](std::int32_t index) { asked->partition = index; },
+        .add_option(
+            "-p,--partition", asked->partition,
             "Send to this partition only (default: chosen by the key, as in Java clients; records without a key go to "
             "each partition in turn, one batch at a time)")
         ->check(whole_number(0));
@@ -168,7 +160,8 @@ void define_produce(CLI::App& root, Plan& plan) {
     auto idempotence = std::make_shared<std::optional<bool>>();
     command
         .add_option_function<std::string>(
-            "-a,--acks", [asked](const std::string& text) { asked->acks = acks_of(text); },
+            "-a,--acks",
+            [asked](const std::string& text) { asked->acks = parse_number<std::int16_t>(text).value_or(-1); },
             "all: acknowledged by all in-sync replicas (default), 1: by the leader, 0: not at all")
         ->check(CLI::IsMember({"all", "-1", "1", "0"}));
     auto* idempotent = command.add_flag_callback(
@@ -241,9 +234,8 @@ void define_consume(CLI::App& root, Plan& plan) {
                           ->check(whole_number(0))
                           ->allow_extra_args(false);
     command
-        .add_option_function<std::int64_t>(
-            "-n,--max-count,--max-messages", [asked](std::int64_t count) { asked->max_count = count; },
-            "Exit after this many records, counted across all partitions")
+        .add_option("-n,--max-count,--max-messages", asked->max_count,
+                    "Exit after this many records, counted across all partitions")
         ->check(whole_number(0, std::numeric_limits<std::int64_t>::max()));
     command.add_flag("-e,--exit-at-end", asked->exit_at_end,
                      "Exit at the end offsets that the partitions had when the command started");
@@ -255,8 +247,8 @@ void define_consume(CLI::App& root, Plan& plan) {
     add_parsed<runtime::Duration>(command, "--idle-timeout", asked->idle_timeout, parse_timeout,
                                   "Exit when no record has arrived for this long")
         ->type_name("N(ms|s|m|h|d)");
-    auto* format = command.add_option_function<std::string>(
-        "-f,--format", [asked](const std::string& text) { asked->format = text; },
+    auto* format = command.add_option(
+        "-f,--format", asked->format,
         "How to print a record: %k key, %v value, %h headers, %t topic, %p partition, %o offset, %T time in ms, %K key "
         "size, %V value size, %%; \\n, \\t, \\0, \\xHH");
     command.add_flag("--json", asked->json, "Print each record as one line of JSON")->excludes(format);

@@ -80,11 +80,7 @@ void define_schema_get(CLI::App& group, Plan& plan) {
     add_subject(command, asked->subject, "The subject");
     auto* version = add_parsed<std::int32_t>(command, "--version", asked->version, parse_schema_version,
                                              "The version (default: latest)");
-    command
-        .add_option_function<std::int32_t>(
-            "--id", [asked](std::int32_t id) { asked->id = id; }, "The schema with this id")
-        ->check(whole_number(0))
-        ->excludes(version);
+    command.add_option("--id", asked->id, "The schema with this id")->check(whole_number(0))->excludes(version);
     finish_schema_command(
         command, plan, asked,
         "With --output json it also shows the id and the references.\n"

@@ -9,6 +9,11 @@ CLI::Validator not_empty() {
     return CLI::Validator([](const std::string& text) { return text.empty() ? "it must not be empty" : ""; }, "");
 }
 
+CLI::Option* add_config_file(CLI::App& command, const char* names, std::string& path,
+                             const char* help = "The node's server.properties") {
+    return command.add_option(names, path, help)->required()->check(not_empty())->type_name("FILE");
+}
+
 void define_tails(CLI::App& storage, Plan& plan) {
     using Action = StorageTails::Action;
     CLI::App& tails = add_command_group(
@@ -17,10 +22,7 @@ void define_tails(CLI::App& storage, Plan& plan) {
     auto asked = std::make_shared<StorageTails>();
     const auto add = [&](Action action, const std::string& name, const std::string& help, std::string_view example) {
         CLI::App* command = tails.add_subcommand(name, help);
-        command->add_option("-c,--config", asked->config, "The node's server.properties")
-            ->required()
-            ->check(not_empty())
-            ->type_name("FILE");
+        add_config_file(*command, "-c,--config", asked->config);
         command->footer(
             fmt::format("The broker may be running.\n\nExamples:\n  moldau storage tails {} -c server.properties{}",
                         name, example));
@@ -47,10 +49,7 @@ void define_declaration(CLI::App& storage, Plan& plan, StorageDeclare::Statement
                         const std::string& help, std::string_view details) {
     auto asked = std::make_shared<StorageDeclare>(StorageDeclare{.statement = statement, .config = {}});
     CLI::App& command = *storage.add_subcommand(name, help);
-    command.add_option("-c,--config", asked->config, "The node's server.properties")
-        ->required()
-        ->check(not_empty())
-        ->type_name("FILE");
+    add_config_file(command, "-c,--config", asked->config);
     finish_command(command, plan, asked,
                    fmt::format("{}\n\nExamples:\n  moldau storage {} -c server.properties", details, name));
 }
@@ -58,10 +57,7 @@ void define_declaration(CLI::App& storage, Plan& plan, StorageDeclare::Statement
 void define_format(CLI::App& storage, Plan& plan) {
     auto asked = std::make_shared<StorageFormat>();
     CLI::App& command = *storage.add_subcommand("format", "Prepare the log directories of a new node");
-    command.add_option("-c,--config", asked->config, "The node's server.properties")
-        ->required()
-        ->check(not_empty())
-        ->type_name("FILE");
+    add_config_file(command, "-c,--config", asked->config);
     command.add_option("-t,--cluster-id", asked->cluster_id, "The cluster's id, from 'moldau storage random-uuid'")
         ->required()
         ->check(not_empty());
@@ -74,14 +70,8 @@ void define_format(CLI::App& storage, Plan& plan) {
         .add_option("-r,--release-version", asked->release_version,
                     "The release of Apache Kafka whose metadata version to use, such as 4.4 or 4.3.1")
         ->check(not_empty());
-    command
-        .add_option_function<std::vector<std::string>>(
-            "-f,--feature",
-            [asked](const std::vector<std::string>& texts) {
-                for (const std::string& text : texts)
-                    asked->features.push_back(or_throw("--feature", parse_feature_level(text)));
-            },
-            "A feature's level, feature=level; may be repeated")
+    add_list(command, "-f,--feature", "--feature", asked->features, parse_feature_level,
+             "A feature's level, feature=level; may be repeated")
         ->allow_extra_args(false);
     command
         .add_option("-S,--add-scram", asked->scram_users,
@@ -103,11 +93,7 @@ void define_format(CLI::App& storage, Plan& plan) {
 void define_repair(CLI::App& storage, Plan& plan) {
     auto asked = std::make_shared<StorageRepair>();
     CLI::App& command = *storage.add_subcommand("repair", "Remove damaged records from the segments of a stopped node");
-    command.add_option("CONFIG,-c,--config", asked->config, "The node's server.properties")
-        ->required()
-        ->check(not_empty())
-        ->type_name("FILE")
-        ->option_text(" ");
+    add_config_file(command, "CONFIG,-c,--config", asked->config)->option_text(" ");
     command
         .add_option("--partition", asked->partitions,
                     "Check and repair only this partition, such as orders-0; may be repeated")
@@ -131,22 +117,15 @@ void define_storage(CLI::App& root, Plan& plan) {
 
     auto asked = std::make_shared<StorageInfo>();
     CLI::App& info = *storage.add_subcommand("info", "Show what is in the log directories");
-    info.add_option("-c,--config", asked->config, "The node's server.properties")
-        ->required()
-        ->check(not_empty())
-        ->type_name("FILE");
+    add_config_file(info, "-c,--config", asked->config);
     finish_command(info, plan, asked, "Examples:\n  moldau storage info -c config/server.properties");
 
     auto checked = std::make_shared<StorageCheck>();
     CLI::App& check = *storage.add_subcommand(
         "check",
         "Check whether this version can open the log directories and partitions, and show how to fix problems");
-    check
-        .add_option("CONFIG,-c,--config", checked->config,
+    add_config_file(check, "CONFIG,-c,--config", checked->config,
                     "The node's server.properties, as the first argument or with --config")
-        ->required()
-        ->check(not_empty())
-        ->type_name("FILE")
         ->option_text(" ");
     finish_command(check, plan, checked, "Examples:\n  moldau storage check config/server.properties");
 
@@ -167,10 +146,7 @@ void define_storage(CLI::App& root, Plan& plan) {
     auto setup = std::make_shared<ContainerSetup>();
     CLI::App& configure = *storage.add_subcommand(
         "configure", "Write a server.properties from KAFKA_* variables, and format its directory if needed");
-    configure.add_option("-c,--config", setup->config, "The file to write")
-        ->required()
-        ->check(not_empty())
-        ->type_name("FILE");
+    add_config_file(configure, "-c,--config", setup->config, "The file to write");
     configure.add_option("--base", setup->base, "A file with settings that the variables override")->type_name("FILE");
     configure.add_option("--default-log-dir", setup->default_data, "The log directory to use if no setting names one")
         ->type_name("DIR");

@@ -71,9 +71,7 @@ void define_alter(CLI::App& topic, Plan& plan) {
     CLI::App& command = *topic.add_subcommand("alter", "Add partitions, or change replicas or configurations");
     add_topics(command, "NAME,--topic", asked->names, parse_topics, "Names of the topics")->required();
     command
-        .add_option_function<std::int32_t>(
-            "-p,--partitions", [asked](std::int32_t count) { asked->partitions = count; },
-            "The new total number of partitions; it cannot be lowered")
+        .add_option("-p,--partitions", asked->partitions, "The new total number of partitions; it cannot be lowered")
         ->check(whole_number(1));
     add_changes(command, asked->add, asked->remove);
     command.add_flag("--dry-run", asked->dry_run, "Check only, change nothing");

@@ -19,10 +19,7 @@ CLI::Option* add_partition(CLI::App& command, std::int32_t& target, const char* 
 }
 
 CLI::Option* add_broker(CLI::App& command, std::optional<NodeId>& target, const char* help) {
-    return command
-        .add_option_function<std::int32_t>(
-            "--broker,--broker-id", [&target](std::int32_t id) { target = NodeId(id); }, help)
-        ->check(whole_number(0));
+    return add_node_id(command, "--broker,--broker-id", target, help);
 }
 
 void define_txn_list(CLI::App& txn, Plan& plan) {
