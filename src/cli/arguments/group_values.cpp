@@ -23,29 +23,17 @@ constexpr std::array<std::string_view, 8> transaction_states{
     "CompleteCommit", "CompleteAbort", "PrepareEpochFence", "Dead"};
 constexpr std::array<std::string_view, 4> group_types{"classic", "consumer", "share", "streams"};
 
-/// Calls `take` with each part of `text` between commas until it fails.
-template <class Take>
-Result<> for_each_between_commas(std::string_view text, Take take) {
-    while (true) {
-        const std::size_t comma = text.find(',');
-        MOLDAU_CHECK(take(text.substr(0, comma)));
-        if (comma == std::string_view::npos) return {};
-        text.remove_prefix(comma + 1);
-    }
-}
-
 Result<std::vector<std::string>> parse_words(std::string_view text, std::span<const std::string_view> words,
                                              std::string_view what) {
     std::vector<std::string> found;
-    MOLDAU_CHECK(for_each_between_commas(text, [&](std::string_view part) -> Result<> {
+    for (const std::string_view part : split_at(text, ',')) {
         const auto word =
             std::ranges::find_if(words, [part](std::string_view each) { return is_same_word(part, each); });
         if (word == words.end())
             return fail(Errc::invalid,
                         fmt::format("'{}' is not a {}; choose from {}", part, what, fmt::join(words, ", ")));
         found.emplace_back(*word);
-        return {};
-    }));
+    }
     return found;
 }
 
@@ -60,15 +48,14 @@ Result<TopicPartitions> parse_topic_partitions(std::string_view text) {
     TopicPartitions parsed{std::string(text.substr(0, colon)), {}};
     if (parsed.topic.empty()) return wrong();
     if (colon == std::string_view::npos) return parsed;
-    MOLDAU_CHECK(for_each_between_commas(text.substr(colon + 1), [&](std::string_view part) -> Result<> {
+    for (const std::string_view part : split_at(text.substr(colon + 1), ',')) {
         if (part.empty()) return wrong();
         const auto index = parse_number<std::int32_t>(part);
         if (!index || *index < 0)
             return fail(Errc::invalid, fmt::format("'{}': '{}' is not a partition, a number from 0 to {}", text, part,
                                                    std::numeric_limits<std::int32_t>::max()));
         parsed.partitions.push_back(*index);
-        return {};
-    }));
+    }
     std::ranges::sort(parsed.partitions);
     const auto twice = std::ranges::unique(parsed.partitions);
     parsed.partitions.erase(twice.begin(), twice.end());

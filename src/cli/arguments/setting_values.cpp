@@ -85,11 +85,8 @@ Result<KeyValues> parse_setting_list(std::string_view text) {
 
 Result<std::vector<std::string>> parse_setting_names(std::string_view text) {
     std::vector<std::string> names;
-    while (!text.empty()) {
-        const std::size_t comma = text.find(',');
-        if (const std::string_view name = trimmed(text.substr(0, comma)); !name.empty()) names.emplace_back(name);
-        text.remove_prefix(comma == std::string_view::npos ? text.size() : comma + 1);
-    }
+    for (const std::string_view part : split_at(text, ','))
+        if (const std::string_view name = trimmed(part); !name.empty()) names.emplace_back(name);
     if (names.empty()) return fail(Errc::invalid, "it must not be empty");
     return names;
 }

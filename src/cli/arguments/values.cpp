@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 #include <limits>
+#include <ranges>
 
 #include <fmt/format.h>
 
@@ -36,23 +37,16 @@ Result<runtime::Endpoint> parse_endpoint(std::string_view text) {
     const auto wrong = [text] {
         return fail(Errc::invalid, fmt::format("'{}' is not host:port, such as 127.0.0.1:9092 or [::1]:9092", text));
     };
-    runtime::Endpoint endpoint{std::string(text), 9092};
-    std::string_view port;
-    if (text.starts_with('[')) {
-        const std::size_t close = text.find(']');
-        if (close == std::string_view::npos) return wrong();
-        endpoint.host = text.substr(1, close - 1);
-        port = text.substr(close + 1);
-        if (!port.empty() && !port.starts_with(':')) return wrong();
-        if (!port.empty()) port.remove_prefix(1);
-        if (port.empty() && text.size() != close + 1) return wrong();
-    } else if (const std::size_t colon = text.find(':'); colon != std::string_view::npos) {
-        endpoint.host = text.substr(0, colon);
-        port = text.substr(colon + 1);
-        if (port.empty()) return wrong();
-    }
+    const bool has_brackets = text.starts_with('[');
+    const std::size_t host_end = text.find(has_brackets ? ']' : ':');
+    if (has_brackets && host_end == std::string_view::npos) return wrong();
+    runtime::Endpoint endpoint{std::string(has_brackets ? text.substr(1, host_end - 1) : text.substr(0, host_end)),
+                               9092};
+    std::string_view port = text.substr(endpoint.host.size() + (has_brackets ? 2 : 0));
     if (endpoint.host.empty()) return wrong();
     if (port.empty()) return endpoint;
+    if (!port.starts_with(':') || port == ":") return wrong();
+    port.remove_prefix(1);
     if (port.find_first_not_of("0123456789") != std::string_view::npos) return wrong();
     endpoint.port = parse_number<std::uint16_t>(port).value_or(0);
     if (endpoint.port == 0)
@@ -62,15 +56,20 @@ Result<runtime::Endpoint> parse_endpoint(std::string_view text) {
 
 }  // namespace
 
+std::vector<std::string_view> split_at(std::string_view text, char separator) {
+    if (text.empty()) return {text};
+    std::vector<std::string_view> parts;
+    for (const auto part : std::views::split(text, separator)) parts.emplace_back(part);
+    return parts;
+}
+
 Result<std::vector<runtime::Endpoint>> parse_endpoints(std::string_view text) {
     std::vector<runtime::Endpoint> endpoints;
-    while (true) {
-        const std::size_t comma = text.find(',');
-        MOLDAU_TRY(endpoint, parse_endpoint(text.substr(0, comma)));
+    for (const std::string_view part : split_at(text, ',')) {
+        MOLDAU_TRY(endpoint, parse_endpoint(part));
         endpoints.push_back(std::move(endpoint));
-        if (comma == std::string_view::npos) return endpoints;
-        text.remove_prefix(comma + 1);
     }
+    return endpoints;
 }
 
 Result<std::pair<std::string, std::string>> parse_key_value(std::string_view text) {
@@ -156,9 +155,8 @@ Result<std::size_t> parse_size(std::string_view text) {
 
 Result<BrokerIds> parse_broker_ids(std::string_view text, char separator) {
     BrokerIds ids;
-    for (std::size_t begin = 0, end = 0; end != std::string_view::npos; begin = end + 1) {
-        end = text.find(separator, begin);
-        const auto id = parse_number<std::int32_t>(trimmed(text.substr(begin, end - begin)));
+    for (const std::string_view part : split_at(text, separator)) {
+        const auto id = parse_number<std::int32_t>(trimmed(part));
         if (!id || *id < 0)
             return fail(Errc::invalid,
                         fmt::format("'{0}' is not a list of broker ids, such as 1{1}2{1}3", text, separator));
@@ -171,9 +169,8 @@ Result<BrokerIds> parse_broker_ids(std::string_view text, char separator) {
 
 Result<std::vector<BrokerIds>> parse_replica_assignment(std::string_view text) {
     std::vector<BrokerIds> partitions;
-    for (std::size_t begin = 0, end = 0; end != std::string_view::npos; begin = end + 1) {
-        end = text.find(',', begin);
-        MOLDAU_TRY(replicas, parse_broker_ids(text.substr(begin, end - begin), ':'));
+    for (const std::string_view part : split_at(text, ',')) {
+        MOLDAU_TRY(replicas, parse_broker_ids(part, ':'));
         partitions.push_back(std::move(replicas));
     }
     return partitions;
@@ -197,35 +194,19 @@ Result<std::string> unescape(std::string_view text) {
             bytes += text[i];
             continue;
         }
-        const char escape = text[++i];
-        unsigned code = 0;
-        switch (escape) {
-            case 'n':
-                bytes += '\n';
-                break;
-            case 't':
-                bytes += '\t';
-                break;
-            case 'r':
-                bytes += '\r';
-                break;
-            case '0':
-                bytes += '\0';
-                break;
-            case '\\':
-                bytes += '\\';
-                break;
-            case 'x': {
-                const std::string_view digits = text.substr(i + 1, 2);
-                const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), code, 16);
-                if (error != std::errc() || end != digits.data() + 2) return wrong(text.substr(i - 1, 4));
-                bytes += static_cast<char>(code);
-                i += 2;
-                break;
-            }
-            default:
-                return wrong(text.substr(i - 1, 2));
+        static constexpr std::string_view letters = "ntr0\\";
+        static constexpr char meanings[] = {'\n', '\t', '\r', '\0', '\\'};
+        if (const std::size_t index = letters.find(text[++i]); index != std::string_view::npos) {
+            bytes += meanings[index];
+            continue;
         }
+        if (text[i] != 'x') return wrong(text.substr(i - 1, 2));
+        const std::string_view digits = text.substr(i + 1, 2);
+        unsigned code = 0;
+        const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), code, 16);
+        if (error != std::errc() || end != digits.data() + 2) return wrong(text.substr(i - 1, 4));
+        bytes += static_cast<char>(code);
+        i += 2;
     }
     return bytes;
 }

@@ -16,6 +16,9 @@
 
 namespace moldau::cli {
 
+/// Returns the parts between the separators. An empty text has one part.
+std::vector<std::string_view> split_at(std::string_view text, char separator);
+
 /// "host", "host:port", "[::1]:9092", several with commas between. The port is 9092 where none is named.
 Result<std::vector<runtime::Endpoint>> parse_endpoints(std::string_view text);
 
