@@ -1,5 +1,5 @@
-#include <fstream>
 #include <dirent.h>
+#include <fstream>
 #include <sys/resource.h>
 #include <unistd.h>
 

@@ -31,6 +31,7 @@ struct RestoreOptions {
     std::map<std::string, std::string> settings{};  ///< replace those of the restored topics
     GapRule gap_rule = GapRule::stop_before_first;
     bool accepts_loss = false;
+    bool takes_all_segments = false;                    ///< also those that the backup does not list
     runtime::Duration wait = std::chrono::minutes(10);  ///< for the replicas, in each step
     bool checks_extents = false;                        ///< the plan reads them, and takes only their intact batches
 

@@ -143,12 +143,13 @@ class BackupChoice {
                  fmt::format("--backup={} uses it anyway, and --at finds an earlier one", plan_.name.text()));
     }
 
-    /// The catalogue only grows, so the newest backup repeats the list of an earlier one whose packs are gone. An undo
-    /// takes the whole newest list, because the last records before the mistake may have been copied after it.
+    /// Unless the catalogue has lost records, the newest backup repeats the list of an earlier one whose packs are
+    /// gone. An undo takes the whole newest list, because the last records before the mistake may have been copied
+    /// after it.
     Outcome<> name_segments() {
         const std::optional<Backup::Partitions>& own = plan_.backup.catalogue;
         const auto is_selected = [this](const auto& each) { return options_.selects(each.first.first); };
-        if (!own || std::ranges::none_of(segment_counts_, is_selected)) return {};
+        if (!own || options_.takes_all_segments || std::ranges::none_of(segment_counts_, is_selected)) return {};
         Result<std::set<Uuid>> ids = read_segment_list(store_, plan_.name.owner, *own, *own);
         const bool is_gone = !ids && is_of_one_object(ids.error());
         const bool is_undo = options_.at || (!options_.topics.empty() && !options_.backup.contains('/'));
@@ -156,7 +157,10 @@ class BackupChoice {
             const Backup::Partitions& newest = *newest_->backup.catalogue;
             Result<std::set<Uuid>> later = read_segment_list(store_, plan_.name.owner, newest, is_undo ? newest : *own);
             if (!later && !is_of_one_object(later.error())) return failed(FailureKind::other, later.error().message);
-            if (later && (!ids || std::ranges::includes(*later, *ids))) ids = std::move(later);
+            const bool has_only_grown = std::ranges::all_of(*own, [&newest](const auto& each) {
+                return newest.contains(each.first) && newest.at(each.first).truncations == each.second.truncations;
+            });
+            if (later && (ids ? std::ranges::includes(*later, *ids) : has_only_grown)) ids = std::move(later);
         }
         if (ids) {
             plan_.named_segments = std::move(*ids);

@@ -209,11 +209,19 @@ void add_topic_notes(const RestoreOptions& options, const Target& target, Restor
     for (const auto& [name, topic] : plan.topics) {
         if (topic.step == Step::keep) continue;
         if (topic.has_records()) check_retention(options, name, topic, target, plan);
-        if (!topic.has_records() && !plan.backup.topics.at(topic.source).holds_records) never_backed_up.push_back(name);
+        if (topic.has_records()) continue;
+        const bool has_unlisted = std::ranges::any_of(plan.omissions, [&topic](const Omission& each) {
+            return each.id == topic.source_id && each.offsets && !each.is_deleted;
+        });
+        if (has_unlisted && !options.topics.empty() && !options.at && !options.takes_all_segments && !target.is_absent)
+            add_loss(plan, options.accepts_loss, fmt::format("this backup lists no remote segment of topic '{}'", name),
+                     "--all-segments takes those in the store, and --accept-loss restores the topic empty");
+        else if (!plan.backup.topics.at(topic.source).holds_records)
+            never_backed_up.push_back(name);
     }
     if (!never_backed_up.empty())
         plan.notes.push_back(
-            fmt::format("these topics are restored empty, because the store has none of their records: {}",
+            fmt::format("these topics are restored empty, because the backup has none of their records: {}",
                         fmt::join(never_backed_up, ", ")));
 }
 

@@ -348,7 +348,9 @@ class RecordSearch {
         for (const std::string& reason : search.unusable)
             plan_.omissions.push_back({topic.source, topic.source_id, search.index, std::nullopt, reason, false, true});
         add(tiering::join_ranges(search.later),
-            "written after this backup, or from another copy of the cluster's disks; another backup may have them");
+            "written after this backup, or from another copy of the cluster's disks; another backup or --all-segments "
+            "may "
+            "have them");
         add(search.left_out.beyond_gaps, "a gap separates them from the restored offsets");
         add(search.left_out.other_history,
             "other records at these offsets, as after an unclean election; --at may restore them");

@@ -72,6 +72,8 @@ void add_restore_options(CLI::App& command, RemoteCommand& asked) {
     command.add_flag(
         "--after-gaps", asked.begins_after_gaps,
         "If segments are missing, restore the records after the last gap instead of those before the first gap");
+    command.add_flag("--all-segments", asked.takes_all_segments,
+                     "Also take remote segments that the backup does not list. A clone may have written them");
     command.add_flag("--accept-loss", asked.accepts_loss,
                      "Restore even if the backup is incomplete or damaged; the plan lists what is lost");
     command.add_flag("--execute", asked.executes, "Restore; without it, only show what would be restored");

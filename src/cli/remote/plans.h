@@ -28,6 +28,7 @@ struct RemoteCommand {
     std::string new_name{};
     std::vector<std::pair<std::string, std::string>> settings{};
     bool begins_after_gaps = false;
+    bool takes_all_segments = false;
     bool accepts_loss = false;
     bool executes = false;
     std::optional<runtime::Duration> wait{};

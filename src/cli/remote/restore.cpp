@@ -166,7 +166,8 @@ Outcome<backup::RestoreOptions> restore_options(const Context& context, const Re
         .backup = asked.backup,
         .settings = {asked.settings.begin(), asked.settings.end()},
         .gap_rule = asked.begins_after_gaps ? backup::GapRule::begin_after_last : backup::GapRule::stop_before_first,
-        .accepts_loss = asked.accepts_loss};
+        .accepts_loss = asked.accepts_loss,
+        .takes_all_segments = asked.takes_all_segments};
     MOLDAU_TRY(patterns, stored_topic_patterns(asked));
     options.topics = std::move(patterns);
     if (asked.at) options.at = resolve_and_print(context, *asked.at);
