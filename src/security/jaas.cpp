@@ -131,8 +131,8 @@ Result<JaasSections> parse_jaas_file(std::string_view bytes) {
         if (!is_new) return parser.expected("each section only once");
         while (!parser.take('}')) {
             MOLDAU_TRY(entry, parser.entry());
-            if (!std::ranges::all_of(entry.options, [](const auto& option) { return is_utf8(option.second); }))
-                return parser.expected("values in UTF-8 before the ';'");
+            for (const auto& [key, value] : entry.options)
+                if (!is_utf8(key) || !is_utf8(value)) return parser.expected("options in UTF-8 before the ';'");
             section->second.push_back(std::move(entry));
         }
         parser.take(';');

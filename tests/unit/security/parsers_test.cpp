@@ -30,6 +30,7 @@ TEST(Jaas, ErrorsNameThePlaceButNoValue) {
     EXPECT_TRUE(parse_jaas_file("A {\n m required\n x=1\n};").error().message.ends_with("line 4"));
     EXPECT_TRUE(parse_jaas_file("// caf\xE9\nA { m required x=1; };"));
     EXPECT_TRUE(parse_jaas_file("A { m required x=\"caf\xE9\"; };").error().message.contains("UTF-8"));
+    EXPECT_FALSE(parse_jaas_file("A { m required \"user_caf\xE9\"=x; };"));
 }
 
 TEST(NameRules, FirstRuleThatMatchesTheWholeSubjectWins) {
