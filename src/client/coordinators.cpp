@@ -15,9 +15,7 @@ bool is_for_another_try(ErrorCode error) {
 }
 
 Coordinators::Coordinators(Session& session, CoordinatorKind kind, Outage::Notify notice)
-    : session_(session), kind_(kind), outage_(session.shard()) {
-    outage_.on_notice(std::move(notice));
-}
+    : session_(session), kind_(kind), outage_(session.shard(), std::move(notice)) {}
 
 std::string Coordinators::name_of(const std::string& key) const {
     return fmt::format("{} '{}'", kind_ == CoordinatorKind::group ? "group" : "transactional id", key);

@@ -31,6 +31,16 @@ inline std::string upper_case(std::string_view text) {
     return upper;
 }
 
+/// Returns "producer_id" for "producerId" or "ProducerId".
+inline std::string snake_case(std::string_view name) {
+    std::string snake;
+    for (const char letter : name) {
+        if (letter != lower_letter(letter) && !snake.empty()) snake += '_';
+        snake += lower_letter(letter);
+    }
+    return snake;
+}
+
 /// Compares two words without regard to case.
 constexpr bool is_same_word(std::string_view a, std::string_view b) {
     return std::ranges::equal(a, b, {}, lower_letter, lower_letter);

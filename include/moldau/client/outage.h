@@ -17,7 +17,7 @@ class Outage {
     /// Longer than a restart of a broker that nobody need hear of.
     static constexpr runtime::Duration patience = std::chrono::seconds(5);
 
-    explicit Outage(runtime::Shard& shard) : shard_(shard) {}
+    explicit Outage(runtime::Shard& shard, Notify notify = {}) : shard_(shard), notify_(std::move(notify)) {}
     Outage(const Outage&) = delete;
     Outage& operator=(const Outage&) = delete;
     ~Outage() { shard_.timers().cancel(timer_); }

@@ -88,8 +88,7 @@ class Measurement {
     Task<Outcome<std::map<std::int32_t, Offset>>> list_ends(Timestamp which) {
         std::vector<std::int32_t> partitions;
         for (std::int32_t i = 0; i < asked_.partitions; ++i) partitions.push_back(i);
-        Outage outage(shard_);
-        outage.on_notice(context_.notices());
+        Outage outage(shard_, context_.notices());
         co_return co_await list_offsets(session_, topic_, std::move(partitions), which, false, outage);
     }
 

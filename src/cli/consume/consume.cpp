@@ -49,8 +49,7 @@ struct Range {
 /// Requires: the times of `asked` are resolved.
 Task<Outcome<Range>> find_range(const Context& context, Session& session, const Consume& asked) {
     CLI_CO_TRY(partitions, co_await find_partitions(session, asked));
-    Outage outage(context.world.shard);
-    outage.on_notice(context.notices());
+    Outage outage(context.world.shard, context.notices());
     CLI_CO_TRY(starts,
                co_await find_start(session, asked.topic, partitions, asked.start, asked.read_committed, outage));
     Range range{std::move(starts), {}};

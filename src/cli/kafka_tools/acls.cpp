@@ -16,12 +16,7 @@ using AclSet = std::set<metadata::Acl>;
 
 /// Turns "DescribeConfigs" into "DESCRIBE_CONFIGS".
 std::string java_constant_of(std::string_view name) {
-    std::string constant;
-    for (const unsigned char letter : name) {
-        if (std::isupper(letter) != 0 && !constant.empty()) constant += '_';
-        constant += static_cast<char>(std::toupper(letter));
-    }
-    return constant;
+    return upper_case(snake_case(name));
 }
 
 std::string place_text(const AclPlace& place) {

@@ -78,8 +78,7 @@ ToolTask run_tool(const Context& context, const OffsetsTool& asked) {
         context.note("moldau: skipped {}, which has no leader", to_text(name));
         return true;
     });
-    Outage outage(context.world.shard);
-    outage.on_notice(context.notices());
+    Outage outage(context.world.shard, context.notices());
     CLI_CO_TRY(offsets, co_await list_offsets(context.session, partitions, asked.time, false, outage));
     // Kafka's tool sorts by this text, so partition 10 comes before partition 2.
     std::map<std::string, std::string> lines;

@@ -8,16 +8,6 @@ namespace {
 constexpr std::size_t flushed_bytes = std::size_t{64} << 10;
 }  // namespace
 
-std::string DumpWriter::json_name_of(std::string_view name) {
-    std::string snake;
-    for (const char letter : name) {
-        const bool is_capital = letter >= 'A' && letter <= 'Z';
-        if (is_capital && !snake.empty()) snake += '_';
-        snake += is_capital ? static_cast<char>(letter - 'A' + 'a') : letter;
-    }
-    return snake;
-}
-
 void DumpWriter::begin_file(const std::string& path) {
     if (is_json_) {
         json_.begin_object().field("file", path);
@@ -70,7 +60,7 @@ void DumpWriter::add_text(std::string_view name, std::string_view value, std::st
 
 void DumpWriter::optional_field(std::string_view name, const std::optional<std::int64_t>& value) {
     if (is_json_) {
-        json_.field(json_name_of(name), value);
+        json_.field(snake_case(name), value);
     } else {
         add_text(name, value ? fmt::format("OptionalLong[{}]", *value) : "OptionalLong.empty");
     }
@@ -81,12 +71,12 @@ void DumpWriter::list_field(std::string_view name, const std::vector<std::string
         add_text(name, fmt::format("[{}]", fmt::join(values, ",")));
         return;
     }
-    json_.array_field(json_name_of(name), values);
+    json_.array_field(snake_case(name), values);
 }
 
 void DumpWriter::json_field(std::string_view name, std::string_view json, std::string_view separator) {
     if (is_json_) {
-        json_.key(json_name_of(name)).json(json);
+        json_.key(snake_case(name)).json(json);
     } else {
         add_text(name, json, separator);
     }

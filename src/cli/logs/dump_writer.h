@@ -11,6 +11,7 @@
 #include <fmt/format.h>
 
 #include <moldau/base/json.h>
+#include <moldau/base/text.h>
 #include <moldau/cli/cli.h>
 
 #include "plans.h"
@@ -46,7 +47,7 @@ class DumpWriter {
     template <class T>
     void field(std::string_view name, const T& value, std::string_view json_name = {}) {
         if (is_json_) {
-            json_.field(json_name.empty() ? json_name_of(name) : std::string(json_name), value);
+            json_.field(json_name.empty() ? snake_case(name) : std::string(json_name), value);
         } else {
             add_text(name, fmt::format("{}", value));
         }
@@ -72,7 +73,6 @@ class DumpWriter {
     void finish();
 
  private:
-    static std::string json_name_of(std::string_view name);
     void add_text(std::string_view name, std::string_view value, std::string_view separator = ": ");
     void end_line();
     void flush();

@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include <moldau/base/text.h>
 #include <moldau/protocol/reader.h>
 #include <moldau/protocol/records/consumer_group_current_member_assignment_key.h>
 #include <moldau/protocol/records/consumer_group_current_member_assignment_value.h>
@@ -198,17 +199,6 @@ DecodedRecord with_state_name(DecodedRecord record) {
     return record;
 }
 
-/// "RegisterBrokerRecord" → "REGISTER_BROKER_RECORD"
-std::string enumerator_of(std::string_view name) {
-    std::string text;
-    for (const char letter : name) {
-        const bool is_capital = letter >= 'A' && letter <= 'Z';
-        if (is_capital && !text.empty()) text += '_';
-        text += static_cast<char>(std::toupper(static_cast<unsigned char>(letter)));
-    }
-    return text;
-}
-
 Result<DecodedRecord> decode_metadata(const protocol::RecordView& record) {
     if (!record.value) return fail(Errc::invalid, "it has no value");
     MOLDAU_TRY(message, protocol::decode_metadata_record(*record.value));
@@ -219,8 +209,8 @@ Result<DecodedRecord> decode_metadata(const protocol::RecordView& record) {
     const auto version = static_cast<std::int16_t>(frame.uvarint());
     const std::string_view name =
         std::visit([](const auto& each) { return std::remove_cvref_t<decltype(each)>::message_name; }, message);
-    return DecodedRecord{std::nullopt, fmt::format(R"({{"type":"{}","version":{},"data":{}}})", enumerator_of(name),
-                                                   version, to_json(message, version))};
+    return DecodedRecord{std::nullopt, fmt::format(R"({{"type":"{}","version":{},"data":{}}})",
+                                                   upper_case(snake_case(name)), version, to_json(message, version))};
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 // to signal a node, and then wait as clients until the cluster has reacted.
 
 #include "../commands.h"
+#include "report.h"
 
 namespace moldau::cli {
 
@@ -10,11 +11,5 @@ namespace moldau::cli {
 ExitCode sandbox_run(Environment& environment, const SandboxRun& asked, OutputFormat output);
 
 ExitCode sandbox_control(Environment& environment, const SandboxControl& asked, const ConnectOptions& options);
-
-/// Prints the failure, and returns its exit code.
-inline ExitCode report_sandbox_failure(Environment& environment, const Failure& failure) {
-    environment.terminal().write_error(fmt::format("moldau: {}\n", visible(failure.message)));
-    return exit_code_of(failure.code);
-}
 
 }  // namespace moldau::cli

@@ -106,10 +106,10 @@ std::string outcome_of_control(const SandboxControl& asked, const SandboxState& 
 
 ExitCode sandbox_control(Environment& environment, const SandboxControl& asked, const ConnectOptions& options) {
     const Outcome<std::string> directory = find_sandbox(environment);
-    if (!directory) return report_sandbox_failure(environment, directory.error());
+    if (!directory) return report_failure(environment, directory.error());
     const SandboxCaller caller(*directory, options.timeout);
     Outcome<SandboxState> state = caller.ask_when_quiet(asked);
-    if (!state) return report_sandbox_failure(environment, state.error());
+    if (!state) return report_failure(environment, state.error());
     const bool is_status = asked.verb == status_request.verb;
     // Another command or a crash may change a node meanwhile. The wait then begins again.
     for (bool must_wait = !is_status; must_wait && state->has_quorum();) {
@@ -123,9 +123,9 @@ ExitCode sandbox_control(Environment& environment, const SandboxControl& asked, 
             wait_until_settled({.state = *state, .timeout = options.timeout, .is_outdated = is_outdated});
         if (code != ExitCode::ok) return code;
         state = caller.ask_when_quiet(status_request);
-        if (!state) return report_sandbox_failure(environment, state.error());
+        if (!state) return report_failure(environment, state.error());
         if (const Outcome<> started = check_started(asked, *state); !started)
-            return report_sandbox_failure(environment, started.error());
+            return report_failure(environment, started.error());
     }
     const std::string text = is_status || options.output == OutputFormat::json
                                  ? describe_sandbox(*state, options.output)

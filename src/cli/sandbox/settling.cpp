@@ -231,7 +231,7 @@ runtime::Task<ExitCode> settle_online(const Settling& settling, OnlineWorld& wor
     NetConnector connector(world.shard, world.transport, security.credentials());
     Settler settler(settling, world, connector);
     const Outcome<> settled = co_await settler.run();
-    co_return settled ? ExitCode::ok : report_sandbox_failure(environment, settled.error());
+    co_return settled ? ExitCode::ok : report_failure(environment, settled.error());
 }
 
 }  // namespace
@@ -257,7 +257,7 @@ ExitCode wait_until_settled(const Settling& settling) {
     connect.bootstrap = {settling.state.nodes.front().address()};
     connect.command_config = settling.state.client_file_of("admin");
     const Outcome<ClientSecurity> security = load_client_security(connect);
-    if (!security) return report_sandbox_failure(*environment, security.error());
+    if (!security) return report_failure(*environment, security.error());
     return environment->run_online(
         [&](OnlineWorld& world) { return settle_online(settling, world, *security, *environment); });
 }

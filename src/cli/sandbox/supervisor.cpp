@@ -242,7 +242,7 @@ ExitCode sandbox_run(Environment& environment, const SandboxRun& asked, OutputFo
     const Result<int> code = supervise_in_temporary_directory(environment, asked, output);
     if (code) return static_cast<ExitCode>(*code);
     const FailureKind kind = code.error().code == Errc::invalid ? FailureKind::invalid : FailureKind::other;
-    return report_sandbox_failure(environment, {kind, code.error().message});
+    return report_failure(environment, {kind, code.error().message});
 }
 
 }  // namespace moldau::cli

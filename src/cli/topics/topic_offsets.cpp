@@ -55,8 +55,7 @@ CommandTask run_command(const Context& context, const TopicOffsets& asked) {
         return true;
     });
 
-    Outage outage(context.world.shard);
-    outage.on_notice(context.notices());
+    Outage outage(context.world.shard, context.notices());
     const auto columns = columns_of(context, asked);
     std::vector<PartitionOffsets> offsets;
     std::vector<FlatList::Field> fields{{"TOPIC", "topic"}, {"PARTITION", "partition", Align::right}};

@@ -120,8 +120,7 @@ void print_steps(const Context& context, const std::vector<TrimStep>& steps, boo
 }  // namespace
 
 CommandTask run_command(const Context& context, const TopicTrim& asked) {
-    Outage outage(context.world.shard);
-    outage.on_notice(context.notices());
+    Outage outage(context.world.shard, context.notices());
     CLI_CO_TRY(steps, co_await find_steps(context, asked, outage));
     ExitCode code = refuse_out_of_range(context, steps);
     std::set<std::string> topics;

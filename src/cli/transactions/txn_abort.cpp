@@ -80,8 +80,7 @@ Task<Outcome<>> abort_and_check(Session& session, TopicPartition partition, Mark
 CommandTask run_command(const Context& context, const TransactionAbort& asked) {
     const PartitionFilter filter{asked.topic, {{asked.partition, std::int64_t{asked.partition} + 1}}};
     CLI_CO_CHECK(co_await find_partitions(context.session, {filter}, InternalTopics::included));
-    Outage outage(context.world.shard);
-    outage.on_notice(context.notices());
+    Outage outage(context.world.shard, context.notices());
     CLI_CO_TRY(owner, co_await owner_of(context.session, asked, outage));
     const TopicPartition partition{asked.topic, asked.partition};
     if (!asked.force) {

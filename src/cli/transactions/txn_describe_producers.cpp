@@ -32,8 +32,7 @@ FlatList producers_list(const std::vector<PartitionProducer>& producers) {
 CommandTask run_command(const Context& context, const TransactionProducers& asked) {
     const PartitionFilter filter{asked.topic, {{asked.partition, std::int64_t{asked.partition} + 1}}};
     CLI_CO_TRY(partitions, co_await find_partitions(context.session, {filter}, InternalTopics::included));
-    Outage outage(context.world.shard);
-    outage.on_notice(context.notices());
+    Outage outage(context.world.shard, context.notices());
     CLI_CO_TRY(found, co_await describe_producers(context.session, partitions, asked.broker, outage));
     const std::vector<PartitionProducer>& producers = found.begin()->second;
     if (producers.empty())
