@@ -14,7 +14,7 @@ using runtime::Task;
 namespace {
 
 constexpr std::string_view needs_restart =
-    "the source has deleted records that it lacks, so it can go on only without its own";
+    "the source has deleted its older records, and the copy can go on only without its own";
 constexpr std::string_view protection_advice = "it is protected, so set moldau.protected=false here for that";
 
 LogRange range_of(const storage::Log& log) {
@@ -129,7 +129,9 @@ void Link::continue_from(const CopyPtr& copy, LogRange source, Offset common_end
 void Link::diverge_at(const CopyPtr& copy, Offset offset, Offset source_start) {
     // A protected topic gives up only a tail, and only one that the brokers can save.
     const storage::Log& log = copy->partition->log();
-    const bool loses_all = source_start >= offset && log.log_start() < std::min(source_start, log.log_end());
+    // A truncation may empty a compacted log, whose older values are then copied again.
+    const bool empties = source_start >= offset || log.config().cleanup_compact;
+    const bool loses_all = empties && log.log_start() < std::min(source_start, log.log_end());
     if (copy->guards.is_protected && (loses_all || std::max(offset, log.log_start()) < log.local_start()))
         return give_back(
             copy, MirrorPhase::stopped,

@@ -250,6 +250,20 @@ class MirroredProtectionTest(TwoNodes):
         self.a.rejects(*rejoin, "--accept-loss", "--wait", "2s")
         self.assertEqual(len(self.a.read("t", "-p", "0")), 10)
 
+    def test_rejoin_does_not_empty_a_compacted_protected_topic_whose_source_has_deleted_records(self):
+        self.start()
+        self.a.run("topic", "create", "t", "--config=cleanup.policy=compact,delete", "--config=segment.ms=1")
+        self.a.write("t", ["a:1", "b:2"], "--key-separator", ":")
+        self.mirror()
+        self.b.run("mirror", "promote", "dr", "--execute")
+        for line in ("c:3", "d:4"):
+            self.a.write("t", [line], "--key-separator", ":")
+        self.b.run("topic", "trim", "t:0", "--before", 1, "--execute")
+        for site in (self.a, self.b):
+            site.run("topic", "alter", "t", "--add", PROTECTED)
+        self.a.attempt("mirror", "rejoin", "back", "--source", self.b.bootstrap, "--execute")
+        self.assertEqual(self.a.read("t"), ["1", "2", "3", "4"])
+
     def test_rejoin_takes_only_the_saved_tail_from_a_protected_topic(self):
         rejoin = self.fail_over(["t"])
         self.a.run("topic", "alter", "t", "--add", PROTECTED)

@@ -27,7 +27,7 @@ class MirrorRules : public testing::Test {
         resource.resource_name = name;
         for (const auto& [key, value] : changes) {
             auto& config = resource.configs.emplace_back();
-            config.name = "moldau.mirror." + key;
+            config.name = key.starts_with("moldau.") ? key : "moldau.mirror." + key;
             config.config_operation = value.empty() ? 1 : 0;
             config.value = protocol::Text(value);
         }
@@ -68,6 +68,12 @@ TEST_F(MirrorRules, CopyOnlyUnchangedCopyAgain) {
     EXPECT_EQ(change(again), Code::invalid_update_version) << "a late request";
     ASSERT_EQ(move("mirroring", "promoted"), Code::none);
     EXPECT_EQ(change({{"expected.state", "promoted"}, {"copy.again", "true"}}), Code::invalid_config);
+}
+
+TEST_F(MirrorRules, CopyNoProtectedTopicAgain) {
+    ASSERT_EQ(create_copy("50"), Code::none);
+    ASSERT_EQ(change({{"moldau.protected", "true"}}), Code::none);
+    EXPECT_EQ(change({{"expected.state", "mirroring"}, {"copy.again", "true"}}), Code::policy_violation);
 }
 
 TEST_F(MirrorRules, KeepLeaderEpochAboveSources) {
