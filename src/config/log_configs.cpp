@@ -176,12 +176,14 @@ constexpr auto log_config_rows = std::to_array<ConfigDef>({
     {"moldau.remote.cache.bytes", long_integer, "268435456", at_least(1048576), medium, read_only, works,
      "Memory for records that are read from remote storage. It is used only while they are read."},
     {"moldau.remote.clone", boolean, nullptr, any, low, cluster_wide, works,
-     "Set to true by a cluster that finds a backup from another copy of its disks. It then writes and removes nothing "
-     "in remote storage. Setting it to false begins a new generation of backups."},
+     "Set to true by a cluster that finds a backup from another copy of its disks. It then changes no segment or "
+     "backup in remote storage. Setting it to false begins a new generation of backups."},
     {"moldau.remote.delete.delay.ms", long_integer, "86400000", at_least(0), medium, cluster_wide, works,
      "How long the objects of deleted records stay in remote storage, so that they can be restored."},
     {"moldau.remote.instance.role", boolean, "false", any, low, read_only, works,
      "Whether the instance metadata service of EC2 may be asked for the store's credentials."},
+    {"moldau.remote.next.generation", long_integer, nullptr, at_least(1), low, cluster_wide, works,
+     "Set by a cluster that is locked out of remote storage: the generation of backups in which it will continue."},
     {"moldau.replica.fetch.ahead", string, "auto", one_of("auto, always, never"), low, read_only, works,
      "Whether a follower fetches further records while it syncs earlier ones to disk. auto: while its journal is slow "
      "and busy."},

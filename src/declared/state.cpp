@@ -44,7 +44,7 @@ bool is_transient_setting(std::string_view name) {
         name.ends_with(".replication.throttled.rate") || name.ends_with(".replication.throttled.replicas");
     return (is_throttle && !metadata::is_rule_key(name)) || name == metadata::drained_brokers_key ||
            name == "moldau.balance.paused" || name == metadata::clone_key || name == metadata::backup_owner_key ||
-           name == metadata::min_in_sync_chosen_key;
+           name == metadata::min_in_sync_chosen_key || name == metadata::next_generation_key;
 }
 
 }  // namespace moldau::declared

@@ -19,6 +19,8 @@ inline constexpr std::string_view tiering_feature = "moldau.tiering";
 /// A setting of the cluster, which is locked out of the store while it is set. `true`: the store has a backup that
 /// another copy of the cluster has written. `false`: the operator asks for a new generation.
 inline constexpr std::string_view clone_key = "moldau.remote.clone";
+/// A setting of the cluster, set with the lockout: the random number of the generation that will end it.
+inline constexpr std::string_view next_generation_key = "moldau.remote.next.generation";
 /// A setting of the cluster, with the owner of its backups once it has written one. From then on, a store without these
 /// backups is the wrong store.
 inline constexpr std::string_view backup_owner_key = "moldau.remote.backup.owner";

@@ -92,6 +92,10 @@ runtime::Task<Outcome<>> forget_cluster(const Context& context, const RemoteComm
                          plan.error().message);
 
     std::vector<std::string> losses;
+    if (plan->newest.time == no_timestamp && backup::are_generations(*owner, live_owner))
+        losses.emplace_back(
+            "that generation has no backup yet, because its cluster was locked out. If that cluster still runs, it "
+            "would lose remote segments");
     if (const std::string sign = co_await find_sign_of_life(context, *plan); !sign.empty())
         losses.push_back("that cluster may still run, and would lose its remote segments: " + sign);
     std::set<TopicId> with_lost_records;

@@ -127,7 +127,7 @@ std::vector<Problem> find_remote_problems(const RemoteOverview& overview) {
         problems.push_back(
             {.kind = "remote-locked-out",
              .message = "The store has a later backup from another copy of this cluster's disks, so this cluster "
-                        "writes and removes nothing there. It has no new backups, and tiered topics fill the disks.",
+                        "changes no segment or backup there. It has no new backups, and tiered topics fill the disks.",
              .remedy = "Run 'moldau remote new-generation'. See 'Copies of disks' in docs/operating/backup.md."});
     else if (overview.backup_failing_ms >= max_healthy_failing_ms)
         problems.push_back(

@@ -196,29 +196,40 @@ Task<backup::RoundReport> Backups::run_round(TopicId owner) {
         if (report.has_stored) co_await record_owner(owner);
         if (!report.is_locked_out) co_return report;
         // After a failure the next round tries again.
-        const client::KeyValues mark{{std::string(metadata::clone_key), "true"}};
+        const client::KeyValues mark{{std::string(metadata::clone_key), "true"},
+                                     {std::string(metadata::next_generation_key), draw_generation()}};
         static_cast<void>(co_await client::change_configs(client_.session, cluster_entity(), mark, {}, false));
     }
     writer_.reset();
+    const std::string* next = image->find_config({metadata::ResourceType::broker, ""}, metadata::next_generation_key);
     if (lockout != nullptr && !metadata::parse_boolean(*lockout)) {
-        const client::Outcome<> begun = co_await begin_generation();
+        const std::string number = next != nullptr ? *next : draw_generation();
+        const client::Outcome<> begun = co_await begin_generation(number);
         if (!begun) report.problem = "the new generation cannot begin: " + begun.error().message;
         co_return report;
+    }
+    if (next != nullptr) {
+        const TopicId catalogue = image->find_topic(metadata::remote_metadata_topic)->id;
+        const TopicId next_owner = backup::owner_of(catalogue, metadata::parse_integer(*next));
+        static_cast<void>(co_await bucket_.announce_generation(shard_, next_owner));  // each round tries again
     }
     co_return backup::RoundReport{
         .problem =
             "another copy of this cluster's disks has written a later backup, so this cluster is locked out of the "
-            "store, and writes and removes nothing there. 'moldau remote new-generation' lets it continue; see 'Copies "
+            "store, and changes no segment or backup. 'moldau remote new-generation' lets it continue; see 'Copies "
             "of disks' in docs/operating/backup.md",
         .is_locked_out = true};
 }
 
+std::string Backups::draw_generation() {
+    return fmt::to_string(1 + shard_.random().below(INT64_MAX));
+}
+
 // The generation comes first, so that no broker writes under the former owner.
-Task<client::Outcome<>> Backups::begin_generation() {
-    const std::uint64_t number = 1 + shard_.random().below(INT64_MAX);
-    const client::KeyValues generation{{std::string(metadata::backup_generation_key), fmt::to_string(number)}};
+Task<client::Outcome<>> Backups::begin_generation(const std::string& number) {
+    const client::KeyValues generation{{std::string(metadata::backup_generation_key), number}};
     MOLDAU_CO_CHECK(co_await client::change_configs(client_.session, catalogue_entity(), generation, {}, false));
-    const std::vector mark{std::string(metadata::clone_key)};
+    const std::vector mark{std::string(metadata::clone_key), std::string(metadata::next_generation_key)};
     MOLDAU_CO_CHECK(co_await client::change_configs(client_.session, cluster_entity(), {}, mark, false));
     log::info("the cluster continues in a new generation of backups");
     co_return client::Outcome<>();

@@ -49,8 +49,9 @@ class Backups {
     runtime::Task<void> record_owner(TopicId owner);
     /// As backup::RoundOptions::record_id.
     runtime::Task<client::Outcome<bool>> record_id(std::int64_t id);
+    std::string draw_generation();
     /// Ends a lockout.
-    runtime::Task<client::Outcome<>> begin_generation();
+    runtime::Task<client::Outcome<>> begin_generation(const std::string& number);
     backup::RoundOptions round_options(TopicId owner);
     backup::WriterStamp own_stamp() const;
     backup::TopicRule rule_of(const std::string& topic) const;

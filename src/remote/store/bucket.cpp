@@ -283,14 +283,21 @@ Task<Result<>> Bucket::find_backups(runtime::Shard& home, TopicId owner) {
     });
 }
 
+Task<Result<>> Bucket::announce_generation(runtime::Shard& home, TopicId owner) {
+    return run(home, Operation::upload, [this, key = options_.key_prefix + backup::owner_folder(owner) + "locked-out"] {
+        return options_.store.put(key, objects::Content::of(bytes_of("1\n")));
+    });
+}
+
 Task<Result<std::optional<TopicId>>> Bucket::find_other_generation(runtime::Shard& home, TopicId owner) {
     return run(home, Operation::removal, [this, owner]() -> Result<std::optional<TopicId>> {
         const std::string& prefix = options_.key_prefix;
         std::optional<TopicId> other;
         const auto note_owner = [&](const objects::ObjectEntry& entry) {
-            if (!entry.key.starts_with(prefix)) return;
-            const auto name = backup::parse_backup_name(std::string_view(entry.key).substr(prefix.size()));
-            if (name && name->owner != owner && backup::are_generations(name->owner, owner)) other = name->owner;
+            if (!entry.key.starts_with(prefix + backup::generations_prefix(owner))) return;
+            const std::string name = entry.key.substr(prefix.size() + backup::own_objects_folder.size());
+            const std::optional<Uuid> found = Uuid::parse(name.substr(0, name.find('/')));
+            if (found && *found != owner) other = found;
         };
         MOLDAU_CHECK(options_.store.list(prefix + backup::generations_prefix(owner), note_owner));
         return other;

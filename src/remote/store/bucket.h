@@ -72,7 +72,10 @@ class Bucket {
 
     /// Fails if the store has no backup of `owner`.
     runtime::Task<Result<>> find_backups(runtime::Shard& home, TopicId owner);
-    /// Returns another generation of the cluster of `owner` that has backups, if there is one.
+    /// Writes the only object that a cluster writes while it is locked out. It keeps the cluster that has locked it out
+    /// from removing their common segments.
+    runtime::Task<Result<>> announce_generation(runtime::Shard& home, TopicId owner);
+    /// Returns another generation of the cluster of `owner` that has any object, if there is one.
     runtime::Task<Result<std::optional<TopicId>>> find_other_generation(runtime::Shard& home, TopicId owner);
     /// `key` lacks the prefix.
     runtime::Task<Result<>> write_pack(runtime::Shard& home, std::string key, ByteView bytes);

@@ -63,7 +63,9 @@ class CopiedDisks(WholeBackups):
         return site.json("remote", "new-generation", "--execute")["owner"]
 
     def stored(self):
-        return {path: path.read_bytes() for path in self.root.rglob("*") if path.is_file()}
+        """Omits the one object that a cluster writes while it is locked out."""
+        paths = (path for path in backups.objects(self.root, "**/*") if path.name != "locked-out")
+        return {path: path.read_bytes() for path in paths if path.is_file()}
 
     def forget(self, site, owner, *flags):
         words = ("remote", "forget", *self.restore[2:], "-b", site.bootstrap, "--execute", *flags, "--", owner)
