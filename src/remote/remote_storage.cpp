@@ -225,6 +225,7 @@ class BrokerStorage final : public background::Service, public node::RemotePort 
         Response response;
         response.store_problem = protocol::error_text(bucket_.options().store.problem());
         response.is_locked_out = bucket_.is_locked_out();
+        if (remover_) response.other_generation = remover_->other_generation();
         if (backups_) {
             response.backup_failing_ms = backups_->failing_for() / unit;
             response.backup_problem = protocol::error_text(backups_->problem());

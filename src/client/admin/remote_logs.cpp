@@ -21,6 +21,7 @@ Task<bool> add_remote_report(Session& session, const protocol::DescribeRemoteLog
     if (!answer || answer->message.error_code != protocol::ErrorCode::none) co_return false;
     const protocol::DescribeRemoteLogsResponse& report = answer->message;
     if (report.is_locked_out) overview.is_locked_out = true;
+    if (report.other_generation != TopicId()) overview.other_generation = report.other_generation;
     if (!report.backup_obstacle.empty()) {
         overview.backup_obstacles[broker] = report.backup_obstacle.str();
     } else if (report.backup_failing_ms > overview.backup_failing_ms) {
@@ -123,6 +124,13 @@ std::vector<Problem> find_remote_problems(const RemoteOverview& overview) {
             {.kind = "remote-backup-omission",
              .message = fmt::format("The backup has reached its size limit, so {}.", visible(overview.backup_omission)),
              .remedy = "Everything else is backed up. Delete these groups or schemas if nobody needs them."});
+    if (overview.other_generation != TopicId())
+        problems.push_back(
+            {.kind = "remote-generations",
+             .message = "Deleted segments stay in the store, because another copy of this cluster may need them.",
+             .remedy = fmt::format("Once that copy no longer runs, run 'moldau remote forget {} --config FILE'. See "
+                                   "'Copies of disks' in docs/operating/backup.md.",
+                                   overview.other_generation)});
     if (overview.is_locked_out)
         problems.push_back(
             {.kind = "remote-locked-out",

@@ -60,6 +60,7 @@ Task<void> Remover::run() {
         const std::int64_t delay_ms = delay_ms_;
         std::vector<Batch> batches = due_batches();
         Result<> outcome;
+        if (batches.empty()) other_generation_ = {};
         if (!batches.empty()) outcome = co_await confirm_sole_generation();
         if (!outcome) batches.clear();
         const auto finds_nothing = [&outcome] { return !outcome && outcome.error().code == Errc::not_found; };
@@ -104,6 +105,7 @@ Task<void> Remover::tidy_daily() {
 
 Task<Result<>> Remover::confirm_sole_generation() {
     MOLDAU_CO_TRY(other, co_await bucket_.find_other_generation(shard_, feed_.owner()));
+    other_generation_ = other.value_or(TopicId());
     if (!other) co_return Result<>();
     co_return fail(Errc::invalid, fmt::format("another generation of this cluster may need them. Once nobody needs "
                                               "that generation, run 'moldau remote forget {} --config FILE'",

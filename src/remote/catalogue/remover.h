@@ -25,6 +25,8 @@ class Remover {
     void wake() { changed_.notify_all(); }
     /// Returns the size of the finished copies that this broker has yet to remove.
     std::uint64_t pending_bytes() const;
+    /// Returns the generation for which due removals wait; a zero id if there is none.
+    TopicId other_generation() const { return other_generation_; }
     runtime::Task<void> close();
 
  private:
@@ -49,6 +51,7 @@ class Remover {
     Bucket& bucket_;
     const runtime::Duration interval_;
     std::int64_t delay_ms_;
+    TopicId other_generation_;
     background::Scheduler scheduler_{shard_};
     runtime::Signal changed_{shard_};
 };

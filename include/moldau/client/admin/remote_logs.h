@@ -29,6 +29,7 @@ struct RemoteOverview {
     std::map<NodeId, std::string> backup_obstacles{};  ///< by the broker whose settings prevent backups
     std::map<NodeId, std::string> store_problems{};
     bool is_locked_out = false;  ///< the store has a backup from another copy of the cluster's disks
+    TopicId other_generation{};  ///< for which removals wait; zero if none do
 
     /// Returns the leader's report; null if the partition is not tiered, or its leader has not responded.
     const RemoteReplica* leader_of(const TopicPartition& partition) const;
