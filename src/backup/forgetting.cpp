@@ -79,6 +79,10 @@ class ForgettingPlanner {
             if (name->owner != owner_ && is_newest) MOLDAU_CHECK(read_other(*name, segments));
         }
         (listed_generations_.contains(live_owner) ? shared_ : kept_).insert(live_topics.begin(), live_topics.end());
+        if (are_generations(owner_, live_owner) && !listed_generations_.contains(live_owner))
+            plan_.undecided_segments = std::ranges::count_if(segments, [&](const auto& each) {
+                return live_topics.contains(each.first.topic_id) && plan_.topics.contains(each.first.topic_id);
+            });
         MOLDAU_CHECK(add_segments(segments));
         add_deleted_topics();
         MOLDAU_CHECK(add_own_objects());

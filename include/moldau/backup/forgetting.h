@@ -25,6 +25,7 @@ struct Forgetting {
     std::map<TopicId, Topic> topics{};
     std::set<LostRecords> lost_records{};    ///< that no other cluster has restored
     std::vector<BackupName> last_schemas{};  ///< the backups with schemas that no other cluster's newest backup has
+    std::size_t undecided_segments = 0;      ///< they stay, because the running generation has no list yet
     std::uint64_t size_bytes = 0;
     /// In the order of their removal. Backups come last, because only they say which segments are the cluster's.
     std::vector<std::string> record_keys{};

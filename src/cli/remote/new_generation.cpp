@@ -49,7 +49,9 @@ runtime::Task<Outcome<>> begin_new_generation(const Context& context, const Remo
     json.field("executed", asked.executes).end_object();
     const std::string text = fmt::format(
         "{1}\nThe backups of {0} stay; 'moldau remote restore --backup={0}' reads them.\n"
-        "No remote segment leaves the store until you run 'moldau remote forget {0}'.\n",
+        "No remote segment leaves the store while both generations are there. Once no cluster writes the former one, "
+        "run "
+        "'moldau remote forget {0}'.\n",
         former,
         asked.executes ? fmt::format("The cluster now writes its backups as {}, beginning with all its records.", owner)
                        : std::string("The cluster would back up all its records again, under a new owner."));
