@@ -67,6 +67,7 @@ class BackupChoice {
         MOLDAU_CHECK(prefer_complete(is_begun || target_.is_absent ? std::vector{chosen->name} : names, *chosen));
         check_left_out();
         check_generation();
+        check_list(*all);
         check_lost_records(is_free && !target_.is_absent);
         compare_with_newest(is_free && options_.topics.empty());
         return name_segments();
@@ -143,13 +144,29 @@ class BackupChoice {
                  fmt::format("--backup={} uses it anyway, and --at finds an earlier one", plan_.name.text()));
     }
 
+    /// Generations have the same topic ids and leader epochs, so only a list tells their segments apart.
+    void check_list(const std::vector<BackupName>& all) {
+        const auto is_other = [this](const BackupName& each) {
+            return each.owner != plan_.name.owner && are_generations(each.owner, plan_.name.owner);
+        };
+        if (!plan_.backup.catalogue && has_selected_segments() && std::ranges::any_of(all, is_other))
+            add_loss(plan_, options_.takes_all_segments,
+                     "this backup has no list of its remote segments, and another generation of the cluster may have "
+                     "stored other records at the same offsets",
+                     "choose a backup that Moldau 0.7 has written, or add --all-segments to risk a mix of both");
+    }
+
+    bool has_selected_segments() const {
+        return std::ranges::any_of(segment_counts_,
+                                   [this](const auto& each) { return options_.selects(each.first.first); });
+    }
+
     /// Unless the catalogue has lost records, the newest backup repeats the list of an earlier one whose packs are
     /// gone. An undo takes the whole newest list, because the last records before the mistake may have been copied
     /// after it.
     Outcome<> name_segments() {
         const std::optional<Backup::Partitions>& own = plan_.backup.catalogue;
-        const auto is_selected = [this](const auto& each) { return options_.selects(each.first.first); };
-        if (!own || options_.takes_all_segments || std::ranges::none_of(segment_counts_, is_selected)) return {};
+        if (!own || options_.takes_all_segments || !has_selected_segments()) return {};
         Result<std::set<Uuid>> ids = read_segment_list(store_, plan_.name.owner, *own, *own);
         const bool is_gone = !ids && is_of_one_object(ids.error());
         const bool is_undo = options_.at || (!options_.topics.empty() && !options_.backup.contains('/'));
