@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <ranges>
 
 #include <moldau/client/admin/acls.h>
 #include <moldau/client/admin/cluster_layout.h>
@@ -26,8 +27,7 @@ Task<Outcome<std::map<std::string, SettingStates>>> fetch_own_settings(Session& 
     // As DescribeConfigs numbers the sources.
     const std::int8_t own_source = kind == ConfigEntity::Kind::topic ? 1 : kind == ConfigEntity::Kind::group ? 8 : 3;
     std::map<std::string, SettingStates> settings;
-    for (std::size_t first = 0; first < names.size(); first += entities_per_request) {
-        const auto batch = std::span(names).subspan(first, std::min(entities_per_request, names.size() - first));
+    for (const auto batch : std::views::chunk(names, entities_per_request)) {
         const auto request = configs_request(kind, {batch.begin(), batch.end()}, {});
         MOLDAU_CO_TRY(response, co_await session.call(request));
         for (const auto& result : response->results) {
@@ -85,8 +85,7 @@ Task<Outcome<>> mark_mirrored_topics(Session& session, std::map<std::string, Top
         std::vector<std::string_view> keys;
         if (!reads_all_keys) keys = {mirror_keys::name, mirror_keys::state};
         const std::vector<std::string> asked = std::exchange(names, {});
-        for (std::size_t first = 0; first < asked.size(); first += entities_per_request) {
-            const auto batch = std::span(asked).subspan(first, std::min(entities_per_request, asked.size() - first));
+        for (const auto batch : std::views::chunk(asked, entities_per_request)) {
             const auto request = configs_request(ConfigEntity::Kind::topic, {batch.begin(), batch.end()}, keys);
             MOLDAU_CO_TRY(response, co_await session.call(request));
             for (const auto& result : response->results)

@@ -28,16 +28,6 @@ Task<Outcome<>> read_broker_files(Session& session, MigrationFacts& facts) {
     co_return Outcome<>();
 }
 
-Task<Outcome<std::vector<std::string>>> find_tiered_topics(Session& session, std::vector<std::string> topics) {
-    const auto request = configs_request(ConfigEntity::Kind::topic, topics, {"remote.storage.enable"});
-    CLI_CO_TRY(answer, co_await session.call(request));
-    std::vector<std::string> tiered;
-    for (const auto& result : answer->results)
-        for (const auto& config : result.configs)
-            if (config.value && config.value->view() == "true") tiered.push_back(result.resource_name.str());
-    co_return tiered;
-}
-
 Task<Outcome<MigrationFacts>> gather_facts(const Context& context) {
     Session& session = context.session;
     CLI_CO_CHECK(require_broker(session));
@@ -49,8 +39,10 @@ Task<Outcome<MigrationFacts>> gather_facts(const Context& context) {
     facts.cluster = session.cluster();
     CLI_CO_CHECK(co_await read_broker_files(session, facts));
     const std::vector<std::string> topics = keys_of(facts.cluster.topics);
-    CLI_CO_TRY(tiered, co_await find_tiered_topics(session, topics));
-    facts.tiered_topics = std::move(tiered);
+    CLI_CO_TRY(settings, co_await fetch_topic_settings(session, topics, {"remote.storage.enable"}));
+    for (const auto& [topic, values] : settings)
+        for (const auto& [key, value] : values)
+            if (value == "true") facts.tiered_topics.push_back(topic);
     CLI_CO_TRY(targets, co_await fetch_replication_targets(session, topics));
     facts.targets = std::move(targets);
     co_return facts;

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <ranges>
 
 #include <moldau/base/nearest.h>
 #include <moldau/client/admin/brokers.h>
@@ -144,6 +145,25 @@ ConfigEntry default_entry(const metadata::ConfigDef& def) {
 
 bool has_own_settings(const std::vector<ConfigEntry>& entries) {
     return std::ranges::any_of(entries, [](const ConfigEntry& entry) { return entry.name.starts_with("moldau."); });
+}
+
+Task<Outcome<std::map<std::string, metadata::ConfigMap>>> fetch_topic_settings(Session& session,
+                                                                               std::vector<std::string> topics,
+                                                                               std::vector<std::string_view> keys) {
+    // The limit of a response's size would cut off the rest.
+    constexpr std::size_t topics_per_request = 1000;
+    std::map<std::string, metadata::ConfigMap> settings;
+    for (const auto batch : std::views::chunk(topics, topics_per_request)) {
+        const auto request = configs_request(ConfigEntity::Kind::topic, {batch.begin(), batch.end()}, keys);
+        CLI_CO_TRY(answer, co_await session.call(request));
+        for (const auto& result : answer->results) {
+            if (result.error_code != protocol::ErrorCode::none) continue;
+            metadata::ConfigMap& values = settings[result.resource_name.str()];
+            for (const auto& config : result.configs)
+                if (config.value) values.set(config.name.str(), config.value->str());
+        }
+    }
+    co_return settings;
 }
 
 Task<Outcome<std::vector<ConfigEntry>>> fetch_configs(Session& session, ConfigEntity entity,

@@ -9,16 +9,13 @@ namespace moldau::client {
 runtime::Task<std::map<std::string, Failure>> find_protected(Session& session, std::vector<std::string> topics) {
     std::map<std::string, Failure> found;
     // Brokers without this API are older than the setting.
-    if (topics.empty() || !session.offers(protocol::DescribeStandingRequest::api_key)) co_return found;
-    const auto request = configs_request(ConfigEntity::Kind::topic, topics, {metadata::protected_key});
-    const auto answer = co_await session.call(request);
-    if (!answer) co_return found;
-    for (const auto& result : answer->message.results)
-        for (const auto& config : result.configs)
-            if (config.value && metadata::parse_boolean(config.value->view()))
-                found[result.resource_name.str()] = {
-                    FailureKind::other, fmt::format("topic '{}' is protected by {}=true", result.resource_name.view(),
-                                                    metadata::protected_key)};
+    if (!session.offers(protocol::DescribeStandingRequest::api_key)) co_return found;
+    const auto settings = co_await fetch_topic_settings(session, std::move(topics), {metadata::protected_key});
+    if (!settings) co_return found;
+    for (const auto& [topic, values] : *settings)
+        for (const auto& [key, value] : values)
+            if (metadata::parse_boolean(value))
+                found[topic] = {FailureKind::other, fmt::format("topic '{}' is protected by {}=true", topic, key)};
     co_return found;
 }
 

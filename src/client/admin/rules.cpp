@@ -9,35 +9,12 @@ using runtime::Task;
 
 namespace {
 
-/// By topic and key.
-using RuledSettings = std::map<std::string, std::map<std::string, std::string, std::less<>>>;
-
-/// The limit of a response's size would cut off the rest.
-constexpr std::size_t ruled_topics_per_request = 1000;
-
-Task<Outcome<RuledSettings>> fetch_ruled_settings(Session& session, const std::map<std::string, TopicInfo>& topics,
-                                                  std::set<std::string> keys) {
-    RuledSettings settings;
-    for (auto next = topics.begin(); next != topics.end() && !keys.empty();) {
-        std::vector<std::string> names;
-        for (; next != topics.end() && names.size() < ruled_topics_per_request; ++next) names.push_back(next->first);
-        const auto request = configs_request(ConfigEntity::Kind::topic, names, {keys.begin(), keys.end()});
-        CLI_CO_TRY(answer, co_await session.call(request));
-        for (const auto& result : answer->results) {
-            if (result.error_code != protocol::ErrorCode::none) continue;
-            auto& values = settings[result.resource_name.str()];
-            for (const auto& config : result.configs) {
-                const metadata::ConfigDef* def = metadata::find_config(metadata::topic_configs(), config.name);
-                if (def != nullptr && config.value && check_value(*def, *config.value))
-                    values[config.name.str()] = config.value->str();
-            }
-            // Brokers show an internal setting only where it is set.
-            for (const std::string& key : keys)
-                if (const char* value = metadata::find_config(metadata::topic_configs(), key)->default_value)
-                    values.try_emplace(key, value);
-        }
-    }
-    co_return settings;
+/// Returns the value of a setting among those that the brokers have described.
+std::optional<std::string> ruled_value(const metadata::ConfigMap& values, std::string_view key) {
+    const metadata::ConfigDef* def = metadata::find_config(metadata::topic_configs(), key);
+    if (const std::string* value = values.find(key); value != nullptr && check_value(*def, *value)) return *value;
+    // Brokers show an internal setting only where it is set.
+    return def->default_value != nullptr ? std::optional<std::string>(def->default_value) : std::nullopt;
 }
 
 }  // namespace
@@ -64,16 +41,17 @@ Task<Outcome<std::vector<BrokenRule>>> find_broken_rules(Session& session, const
     if (auto moves = co_await fetch_running_moves(session)) running = std::move(*moves);
     CLI_CO_CHECK(co_await session.refresh(std::nullopt));
     const auto topics = session.cluster().topics;
-    CLI_CO_TRY(settings, co_await fetch_ruled_settings(session, topics, parsed.setting_keys()));
+    const std::set<std::string> keys = parsed.setting_keys();
+    std::vector<std::string> asked = keys.empty() ? std::vector<std::string>() : keys_of(topics);
+    CLI_CO_TRY(settings, co_await fetch_topic_settings(session, std::move(asked), {keys.begin(), keys.end()}));
     for (const auto& [name, topic] : topics) {
         metadata::TopicFacts facts{.name = name, .checks_name = true, .partitions = topic.partitions.size()};
         for (const auto& [index, partition] : topic.partitions) {
             const auto move = running.find({name, index});
             facts.replicas.insert(move == running.end() ? partition.replicas.size() : move->second.to.size());
         }
-        facts.setting = [&values = settings[name]](std::string_view key) {
-            const auto found = values.find(key);
-            return found == values.end() ? std::nullopt : std::optional(found->second);
+        facts.setting = [values = find_value(settings, name)](std::string_view key) {
+            return values != nullptr ? ruled_value(*values, key) : std::nullopt;
         };
         for (auto& [rule, reason] : parsed.check(facts)) broken.push_back({name, std::move(rule), std::move(reason)});
     }

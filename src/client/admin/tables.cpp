@@ -18,8 +18,6 @@ namespace {
 constexpr std::size_t max_report_text_bytes = 800;
 /// For the rounds of the writer's other tables, and for a change of the writer.
 constexpr std::int64_t report_grace_ms = 10 * 60'000;
-/// The limit of a response's size would cut off the rest.
-constexpr std::size_t topics_per_settings_request = 1000;
 /// So many bad rows in a row are no accident of a single record.
 constexpr std::int64_t alarming_bad_records = 10;
 
@@ -107,29 +105,17 @@ Task<void> add_reported_table(Session& session, std::string topic, std::vector<m
 
 Task<Outcome<std::vector<metadata::Table>>> fetch_table_settings(Session& session, std::set<std::string> wanted,
                                                                  bool finds_hidden) {
-    std::vector<std::vector<std::string>> batches;
-    for (const auto& [name, topic] : session.cluster().topics) {
-        if (topic.error != protocol::ErrorCode::none || !wanted.contains(name)) continue;
-        if (batches.empty() || batches.back().size() == topics_per_settings_request) batches.emplace_back();
-        batches.back().push_back(name);
-    }
+    std::vector<std::string> names;
+    for (const auto& [name, topic] : session.cluster().topics)
+        if (topic.error == protocol::ErrorCode::none && wanted.contains(name)) names.push_back(name);
+    const std::vector keys{metadata::table_mode_key, metadata::table_name_key, metadata::table_interval_key};
+    CLI_CO_TRY(settings, co_await fetch_topic_settings(session, names, keys));
     std::vector<metadata::Table> tables;
-    for (const std::vector<std::string>& names : batches) {
-        const auto request =
-            configs_request(ConfigEntity::Kind::topic, names,
-                            {metadata::table_mode_key, metadata::table_name_key, metadata::table_interval_key});
-        CLI_CO_TRY(answer, co_await session.call(request));
-        for (const auto& result : answer->results) {
-            const std::string name = result.resource_name.str();
-            if (finds_hidden && result.error_code != protocol::ErrorCode::none)
-                co_await add_reported_table(session, name, tables);
-            const TopicInfo* topic = session.topic(name);
-            metadata::ConfigMap settings;
-            for (const auto& config : result.configs)
-                if (config.value) settings.set(config.name.str(), config.value->str());
-            if (auto table = metadata::table_of(name, topic != nullptr ? topic->id : TopicId(), settings))
-                tables.push_back(std::move(*table));
-        }
+    for (const std::string& name : names) {
+        if (finds_hidden && !settings.contains(name)) co_await add_reported_table(session, name, tables);
+        const TopicInfo* topic = session.topic(name);
+        if (auto table = metadata::table_of(name, topic != nullptr ? topic->id : TopicId(), settings[name]))
+            tables.push_back(std::move(*table));
     }
     co_return tables;
 }

@@ -58,15 +58,12 @@ Task<Outcome<>> change_rates(Session& session, std::optional<std::string> rate) 
 /// Returns the throttled topics, and for each whether it names single replicas.
 Task<Outcome<std::map<std::string, bool>>> find_throttled_topics(Session& session) {
     CLI_CO_CHECK(co_await session.refresh(std::nullopt));
-    std::vector<std::string> names;
-    for (const auto& [name, topic] : session.cluster().topics) names.push_back(name);
-    const auto request = configs_request(ConfigEntity::Kind::topic, names, {replica_keys[0], replica_keys[1]});
-    CLI_CO_TRY(answer, co_await session.call(request));
+    const std::vector<std::string_view> keys(std::from_range, replica_keys);
+    CLI_CO_TRY(settings, co_await fetch_topic_settings(session, keys_of(session.cluster().topics), keys));
     std::map<std::string, bool> topics;
-    for (const auto& result : answer->results)
-        for (const auto& config : result.configs)
-            if (config.value && !config.value->view().empty())
-                topics[result.resource_name.str()] |= config.value->view() != "*";
+    for (const auto& [topic, values] : settings)
+        for (const auto& [key, value] : values)
+            if (!value.empty()) topics[topic] |= value != "*";
     co_return topics;
 }
 

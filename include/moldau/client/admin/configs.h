@@ -2,6 +2,7 @@
 // Asking for configurations and changing them.
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -9,6 +10,7 @@
 
 #include <moldau/client/session.h>
 #include <moldau/config/config_def.h>
+#include <moldau/metadata/image.h>
 #include <moldau/protocol/messages/describe_configs.h>
 #include <moldau/protocol/messages/incremental_alter_configs.h>
 
@@ -46,6 +48,10 @@ std::string name_of(const ConfigEntity& entity);
 /// Returns a request for `keys` of each named entity; without keys, for all.
 protocol::DescribeConfigsRequest configs_request(ConfigEntity::Kind kind, const std::vector<std::string>& names,
                                                  const std::vector<std::string_view>& keys);
+
+/// Returns the values of `keys` by topic, without the topics that the brokers do not describe.
+runtime::Task<Outcome<std::map<std::string, metadata::ConfigMap>>> fetch_topic_settings(
+    Session& session, std::vector<std::string> topics, std::vector<std::string_view> keys);
 
 /// Sorted by name. `keys` empty: all.
 runtime::Task<Outcome<std::vector<ConfigEntry>>> fetch_configs(Session& session, ConfigEntity entity,
