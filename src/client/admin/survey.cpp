@@ -44,6 +44,13 @@ std::vector<runtime::Endpoint> active_endpoints(const RegisteredBrokers& brokers
     return endpoints;
 }
 
+/// Returns the findings of a check. If it has failed, notes that and returns none.
+template <class Findings>
+Findings findings_of(Outcome<Findings> checked, const std::string& subject, ClusterState& state) {
+    if (!checked) state.failed_checks[subject] = checked.error().message;
+    return std::move(checked).value_or(Findings());
+}
+
 /// Counts the controllers in the configuration of `node`. Fails if the session leads to another node.
 Task<Outcome<>> count_configured_controllers(Session& session, NodeId node, ClusterState& state) {
     const auto request =
@@ -71,11 +78,7 @@ Task<bool> probe_broker(std::unique_ptr<Session> session, NodeId broker, Cluster
     co_await add_tail_problems(*session, broker, state);
     co_await add_certificate_problems(*session, broker, state);
     const auto disks = co_await fetch_unusable_disks(*session, broker);
-    if (disks) {
-        state.unusable_disks.insert(state.unusable_disks.end(), disks->begin(), disks->end());
-    } else {
-        state.failed_checks[fmt::format("the disks of broker {}", broker)] = disks.error().message;
-    }
+    state.unusable_disks.append_range(findings_of(disks, fmt::format("the disks of broker {}", broker), state));
     co_return true;
 }
 
@@ -148,18 +151,10 @@ Task<void> survey_moves_and_transactions(const Session& origin, ClusterState& st
     const auto session = probe_session(origin, active_endpoints(state.brokers));
     if (!state.targets.adding_replicas.empty()) {
         auto moves = co_await find_stuck_moves(*session, std::min(origin.timeout(), move_watch_time));
-        if (moves) {
-            state.stuck_moves = std::move(*moves);
-        } else {
-            state.failed_checks["the moves"] = moves.error().message;
-        }
+        state.stuck_moves = findings_of(std::move(moves), "the moves", state);
     }
     auto hanging = co_await find_hanging_transactions(*session);
-    if (hanging) {
-        state.hanging_transactions = std::move(*hanging);
-    } else {
-        state.failed_checks["the transactions"] = hanging.error().message;
-    }
+    state.hanging_transactions = findings_of(std::move(hanging), "the transactions", state);
 }
 
 void add_unfinished_restore(const MirrorOverview& mirrors, std::vector<Problem>& problems) {
@@ -218,12 +213,9 @@ Task<void> survey_tables(const Session& origin, ClusterState& state) {
     } else {
         tables = std::unexpected(known.error());
     }
-    if (tables) {
-        state.table_problems = find_table_problems(*tables);
-        state.table_notices = find_table_notices(*tables);
-    } else {
-        state.failed_checks["the tables"] = tables.error().message;
-    }
+    const std::vector<TableStatus> found = findings_of(std::move(tables), "the tables", state);
+    state.table_problems = find_table_problems(found);
+    state.table_notices = find_table_notices(found);
 }
 
 Task<Outcome<>> survey_topics(Session& session, ClusterState& state) {
