@@ -1,7 +1,6 @@
 #include "storage/metadata_log.h"
 
 #include <algorithm>
-#include <functional>
 #include <ranges>
 #include <vector>
 
@@ -12,11 +11,11 @@
 #include <moldau/raft/snapshot.h>
 #include <moldau/storage/log_names.h>
 
+#include "logs/batch_file.h"
+
 namespace moldau::cli {
 
 namespace {
-
-using BatchVisitor = std::function<Result<>(const protocol::BatchView&)>;
 
 /// Replays what a metadata log holds, in order.
 class Reader {
@@ -67,35 +66,17 @@ class Reader {
 
     /// The last segment may end in damage, where a broker writes at this moment or did so before a crash.
     Result<> read_segment(Offset base, bool is_last) {
-        constexpr std::size_t piece_bytes = 1 << 20;
         const std::string path = runtime::join_path(directory_, storage::offset_file_name(base, storage::suffix::log));
-        MOLDAU_TRY(file, disk_.open(path, runtime::OpenMode::read));
-        MOLDAU_TRY(file_size, file->size());
-        Bytes piece;
-        std::size_t wanted = piece_bytes;
-        for (std::uint64_t position = 0; position < file_size;) {
-            piece.resize(wanted);
-            MOLDAU_TRY(size, file->read_at(piece, position));
-            protocol::BatchIterator batches(ByteView(piece).first(size));
-            bool is_whole = true;
-            for (protocol::BatchView batch; is_whole && batches.next(batch);) {
-                is_whole = batch.crc_ok();
-                if (is_whole) MOLDAU_CHECK(take(batch, path));
-            }
-            position += size - batches.rest().size();
-            wanted = piece_bytes;
-            if (is_whole && batches.at_end()) continue;
-            const protocol::ParsedBatch& next = batches.stopped_at();
-            const bool is_cut = next.status == protocol::BatchStatus::incomplete;
-            if (is_whole && is_cut && next.size_bytes <= file_size - position) {
-                wanted = std::max(piece_bytes, next.size_bytes);
-            } else if (is_last) {
-                return {};
-            } else {
-                return fail(Errc::corrupt, fmt::format("{} is damaged at position {}", path, position));
-            }
+        MOLDAU_TRY(file, BatchFile::open(disk_, path, UINT64_MAX));
+        std::uint64_t position = 0;
+        for (;; position += file.bytes().size()) {
+            MOLDAU_TRY(has_batch, file.next());
+            if (!has_batch && file.trailing_bytes() == 0) return {};
+            if (!has_batch || file.is_old() || !protocol::BatchView(file.bytes()).crc_ok()) break;
+            MOLDAU_CHECK(take(protocol::BatchView(file.bytes()), path));
         }
-        return {};
+        if (is_last) return {};
+        return fail(Errc::corrupt, fmt::format("{} is damaged at position {}", path, position));
     }
 
     Result<> take(const protocol::BatchView& batch, const std::string& path) {
