@@ -1,4 +1,6 @@
 #include <algorithm>
+#include <array>
+#include <utility>
 
 #include <moldau/base/nearest.h>
 #include <moldau/config/config_def.h>
@@ -26,29 +28,9 @@ std::string_view behind(std::span<const BrokerKey> table, std::string_view key) 
 }  // namespace
 
 std::string_view name_of(ConfigType type) {
-    switch (type) {
-        case ConfigType::boolean:
-            return "BOOLEAN";
-        case ConfigType::string:
-            return "STRING";
-        case ConfigType::integer:
-            return "INT";
-        case ConfigType::short_integer:
-            return "SHORT";
-        case ConfigType::long_integer:
-            return "LONG";
-        case ConfigType::real:
-            return "DOUBLE";
-        case ConfigType::list:
-            return "LIST";
-        case ConfigType::class_name:
-            return "CLASS";
-        case ConfigType::password:
-            return "PASSWORD";
-        case ConfigType::unknown:
-            break;
-    }
-    return "UNKNOWN";
+    constexpr std::array names{"UNKNOWN", "BOOLEAN", "STRING", "INT",   "SHORT",
+                               "LONG",    "DOUBLE",  "LIST",   "CLASS", "PASSWORD"};
+    return names.at(std::to_underlying(type));
 }
 
 std::span<const ConfigDef> broker_configs() {

@@ -66,16 +66,6 @@ std::vector<std::string> split(std::string_view value) {
     }
 }
 
-std::vector<std::string> choices_of(const ValidValues& valid) {
-    std::vector<std::string> result;
-    for (std::string_view rest = valid.choices; !rest.empty();) {
-        const std::size_t comma = rest.find(", ");
-        result.emplace_back(rest.substr(0, comma));
-        rest = comma == std::string_view::npos ? std::string_view{} : rest.substr(comma + 2);
-    }
-    return result;
-}
-
 /// As Java prints the bound: whole numbers without a point.
 std::string bound(double value) {
     if (value == static_cast<double>(static_cast<std::int64_t>(value))) {
@@ -145,7 +135,7 @@ Result<> check_list(const ConfigDef& def, std::string_view value) {
                                 def.valid.choices.empty() ? std::string("any non-empty value")
                                                           : fmt::format("[{}]", def.valid.choices)));
     }
-    const std::vector<std::string> choices = choices_of(def.valid);
+    const std::vector<std::string> choices = split(def.valid.choices);
     for (const std::string& element : elements) {
         if (element.empty()) {
             return fail(Errc::invalid, fmt::format("Configuration '{}' values must not be empty.", def.name));
@@ -166,11 +156,11 @@ Result<> check_text(const ConfigDef& def, std::string_view raw) {
     const std::string_view value = trimmed(raw);
     switch (def.valid.rule) {
         case Rule::one_of:
-            if (std::ranges::count(choices_of(def.valid), value) > 0) return {};
+            if (std::ranges::count(split(def.valid.choices), value) > 0) return {};
             return refuse(def, value, fmt::format("String must be one of: {}", def.valid.choices));
         case Rule::one_of_any_case: {
             const auto same = [&](const std::string& choice) { return lower_case(choice) == lower_case(value); };
-            if (std::ranges::any_of(choices_of(def.valid), same)) return {};
+            if (std::ranges::any_of(split(def.valid.choices), same)) return {};
             return refuse(def, value, fmt::format("String must be one of (case insensitive): {}", def.valid.choices));
         }
         case Rule::non_empty:

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <moldau/base/number.h>
+#include <moldau/base/text.h>
 #include <moldau/config/config_def.h>
 #include <moldau/config/listeners.h>
 #include <moldau/config/quorum_settings.h>
@@ -18,9 +19,7 @@ std::string_view without_listener_name(std::string_view text) {
 
 /// A single colon is left over from a port that was typed twice, or from an IPv6 address without a port.
 bool is_host(std::string_view text) {
-    constexpr std::string_view allowed = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-%._:";
-    return !text.empty() && text.find_first_not_of(allowed) == std::string_view::npos &&
-           std::ranges::count(text, ':') != 1;
+    return !text.empty() && is_plain_name(text, "-%._:") && std::ranges::count(text, ':') != 1;
 }
 
 }  // namespace

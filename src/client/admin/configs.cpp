@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <array>
 #include <ranges>
 
 #include <moldau/base/nearest.h>
@@ -7,6 +8,7 @@
 #include <moldau/client/admin/quorum.h>
 #include <moldau/config/config_def.h>
 #include <moldau/config/rule_keys.h>
+#include <moldau/metadata/configs.h>
 
 namespace moldau::cli {
 
@@ -16,40 +18,10 @@ using runtime::Task;
 
 namespace {
 
-// Where a value comes from, as DescribeConfigs numbers it.
-enum class Source : std::int8_t {
-    unknown,
-    topic,
-    broker,
-    brokers,
-    startup,
-    default_value,
-    logger,
-    client_metrics,
-    group
-};
-
+/// Names the values of metadata::ConfigSource, which begin at 1.
 std::string source_name(std::int8_t source) {
-    switch (static_cast<Source>(source)) {
-        case Source::topic:
-            return "topic";
-        case Source::broker:
-            return "broker";
-        case Source::brokers:
-            return "brokers";
-        case Source::startup:
-            return "startup";
-        case Source::default_value:
-            return "default";
-        case Source::logger:
-            return "logger";
-        case Source::client_metrics:
-            return "subscription";
-        case Source::group:
-            return "group";
-        default:
-            return fmt::format("source {}", source);
-    }
+    constexpr std::array names{"topic", "broker", "brokers", "startup", "default", "logger", "subscription", "group"};
+    return source >= 1 && source <= std::ssize(names) ? names.at(source - 1) : fmt::format("source {}", source);
 }
 
 /// A single broker answers for itself alone; all others are answered by any.
@@ -180,7 +152,7 @@ Task<Outcome<std::vector<ConfigEntry>>> fetch_configs(Session& session, ConfigEn
                               std::nullopt,
                               source_name(config.config_source),
                               config.read_only,
-                              static_cast<Source>(config.config_source) == Source::default_value,
+                              config.config_source == std::to_underlying(metadata::ConfigSource::default_value),
                               config.is_sensitive};
             if (config.value) entry.value = config.value->str();
             entries.push_back(std::move(entry));
