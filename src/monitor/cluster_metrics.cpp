@@ -1,7 +1,6 @@
 #include "cluster_metrics.h"
 
 #include <algorithm>
-#include <memory>
 #include <vector>
 
 #include <moldau/metadata/topic_rules.h>
@@ -12,28 +11,15 @@ using metrics::Type;
 
 namespace {
 
-struct Lag {
-    NodeId node;
-    std::int64_t records;
-};
-
 void add_lags(Page& page, const protocol::DescribeQuorumResponse::PartitionData& partition) {
-    const auto lags = std::make_shared<std::vector<Lag>>();
-    const auto add = [&](const auto& replicas) {
-        for (const auto& replica : replicas)
-            lags->push_back(
-                {replica.replica_id, std::max<std::int64_t>(partition.high_watermark - replica.log_end_offset, 0)});
-    };
-    add(partition.current_voters);
-    add(partition.observers);
-    constexpr std::string_view name = "moldau_quorum_lag_records";
-    page.add(name, Type::gauge,
-             "Committed metadata records that a node has not fetched yet, as the active controller sees it.",
-             lags->size(), [lags, name](std::string& out, std::size_t at) {
-                 const Lag& lag = (*lags)[at];
-                 metrics::write_sample(out, name, metrics::label("node", std::to_string(lag.node.value())),
-                                       lag.records);
-             });
+    Page::Labeled lags;
+    for (const auto* replicas : {&partition.current_voters, &partition.observers})
+        for (const auto& replica : *replicas)
+            lags.emplace_back(std::to_string(replica.replica_id.value()),
+                              std::max<std::int64_t>(partition.high_watermark - replica.log_end_offset, 0));
+    page.add_labeled("moldau_quorum_lag_records",
+                     "Committed metadata records that a node has not fetched yet, as the active controller sees it.",
+                     "node", std::move(lags));
 }
 
 }  // namespace
@@ -54,11 +40,8 @@ void add_quorum_metrics(Page& page, const std::optional<QuorumNumbers>& quorum) 
              partition.leader_id.value());
     page.add("moldau_quorum_epoch", Type::gauge, "Epoch of the metadata quorum, which grows with each election.",
              partition.leader_epoch.value());
-    static constexpr std::string_view role_name = "moldau_quorum_role";
-    page.add(role_name, Type::gauge, "1 for this node's role in the metadata quorum.", 1,
-             [role = quorum->own.role](std::string& out, std::size_t /*at*/) {
-                 metrics::write_sample(out, role_name, metrics::label("role", role), 1);
-             });
+    page.add_labeled("moldau_quorum_role", "1 for this node's role in the metadata quorum.", "role",
+                     {{std::string(quorum->own.role), 1}});
     page.add("moldau_quorum_log_end_offset", Type::gauge, "Offset after this node's last metadata record.",
              quorum->own.log_end.value());
     if (!quorum->own.is_leader) return;
@@ -86,11 +69,8 @@ runtime::Task<void> add_rule_metrics(Page& page, runtime::Shard& home, const met
         for (const metadata::RuleViolation& each : rules.check(facts_of(*topic, config))) broken.insert(each.rule);
         for (const std::string& rule : broken) ++counts[rule];
     }
-    page.add_text([counts](std::string& out) {
-        constexpr std::string_view name = "moldau_rule_violating_topics";
-        metrics::write_header(out, name, metrics::Type::gauge, "Existing topics that break the rule.");
-        for (const auto& [rule, count] : counts) metrics::write_sample(out, name, metrics::label("rule", rule), count);
-    });
+    page.add_labeled("moldau_rule_violating_topics", "Existing topics that break the rule.", "rule",
+                     {counts.begin(), counts.end()});
 }
 
 }  // namespace moldau::monitor

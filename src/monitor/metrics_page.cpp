@@ -53,16 +53,12 @@ void add_process_metrics(Page& page, const posix::ProcessUsage& usage, Timestamp
 void add_directory_metrics(Page& page, std::span<const node::DirectoryReport> directories,
                            const std::map<std::string, runtime::DiskSpace>& space,
                            const std::map<std::string, std::uint64_t>& used) {
-    using Samples = std::vector<std::pair<std::string, std::uint64_t>>;  // by path
-    const auto add = [&page](std::string_view name, std::string_view help, const Samples& samples) {
-        if (samples.empty()) return;
-        page.add(name, Type::gauge, help, samples.size(), [name, samples](std::string& out, std::size_t at) {
-            metrics::write_sample(out, name, metrics::label("directory", samples[at].first), samples[at].second);
-        });
+    const auto add = [&page](std::string_view name, std::string_view help, const Page::Labeled& by_path) {
+        page.add_labeled(name, help, "directory", by_path);
     };
-    Samples free;
-    Samples total;
-    Samples offline;
+    Page::Labeled free;
+    Page::Labeled total;
+    Page::Labeled offline;
     for (const auto& [path, bytes] : space) {
         free.emplace_back(path, bytes.free_bytes);
         total.emplace_back(path, bytes.total_bytes);
@@ -95,11 +91,10 @@ void add_node_info(Page& page, const node::Node& node) {
 }
 
 void add_unreachable_brokers(Page& page, const std::vector<NodeId>& brokers) {
-    static constexpr std::string_view name = "moldau_broker_unreachable";
-    page.add(name, Type::gauge, "1 for each broker to which this node fails to connect.", brokers.size(),
-             [brokers](std::string& out, std::size_t at) {
-                 metrics::write_sample(out, name, metrics::label("node_id", std::to_string(brokers[at].value())), 1);
-             });
+    Page::Labeled ids;
+    for (const NodeId id : brokers) ids.emplace_back(std::to_string(id.value()), 1);
+    page.add_labeled("moldau_broker_unreachable", "1 for each broker to which this node fails to connect.", "node_id",
+                     std::move(ids));
 }
 
 bool is_enabled(const metadata::ConfigView& config, std::string_view setting) {
@@ -120,9 +115,7 @@ Task<Page> make_metrics_page(const runtime::World& world, runtime::Shard& contro
     const node::NodeOptions& options = node.options();
     const bool is_ready = unready_reason(node, home, phase).empty();
     Page page;
-    page.add("moldau_build_info", Type::gauge, "Version of the broker.", 1, [](std::string& out, std::size_t /*at*/) {
-        metrics::write_sample(out, "moldau_build_info", metrics::label("version", program_version), 1);
-    });
+    page.add_labeled("moldau_build_info", "Version of the broker.", "version", {{std::string(program_version), 1}});
     add_node_info(page, node);
     page.add("moldau_ready", Type::gauge, "1 if /readyz answers that the broker is ready.", is_ready ? 1 : 0);
     page.add("moldau_quorum_recovering", Type::gauge, "1 while this node recovers a lost or restored metadata log.",

@@ -15,20 +15,16 @@ constexpr unsigned unavailable = 503;
 namespace {
 
 void add_certificate_metrics(Page& page, const MonitorSecurity& security) {
-    const std::map<std::string, Timestamp> expiries = security.certificate_expiries();
-    if (expiries.empty()) return;
-    static constexpr std::string_view name = "moldau_certificate_expiry_timestamp_seconds";
-    page.add(name, metrics::Type::gauge, "When the first certificate in a listener's chain expires.", expiries.size(),
-             [expiries](std::string& out, std::size_t at) {
-                 const auto& [listener, time] = *std::next(expiries.begin(), static_cast<std::ptrdiff_t>(at));
-                 metrics::write_sample(out, name, metrics::label("listener", listener), time.value() / 1000);
-             });
-    static constexpr std::string_view failed = "moldau_certificate_reload_failed";
-    page.add(failed, metrics::Type::gauge, "1 while a listener cannot reload its stores.", expiries.size(),
-             [expiries, has_failed = security.has_reload_failed](std::string& out, std::size_t at) {
-                 const std::string& listener = std::next(expiries.begin(), static_cast<std::ptrdiff_t>(at))->first;
-                 metrics::write_sample(out, failed, metrics::label("listener", listener), has_failed(listener) ? 1 : 0);
-             });
+    Page::Labeled expiries;
+    Page::Labeled failures;
+    for (const auto& [listener, time] : security.certificate_expiries()) {
+        expiries.emplace_back(listener, std::max(time, Timestamp(0)).value() / 1000);
+        failures.emplace_back(listener, security.has_reload_failed(listener));
+    }
+    page.add_labeled("moldau_certificate_expiry_timestamp_seconds",
+                     "When the first certificate in a listener's chain expires.", "listener", std::move(expiries));
+    page.add_labeled("moldau_certificate_reload_failed", "1 while a listener cannot reload its stores.", "listener",
+                     std::move(failures));
 }
 
 }  // namespace

@@ -12,6 +12,14 @@ void Page::add(std::string_view name, metrics::Type type, std::string_view help,
     if (count > 0) metrics_.push_back({name, type, help, count, std::move(write)});
 }
 
+void Page::add_labeled(std::string_view name, std::string_view help, std::string_view key, Labeled samples) {
+    const std::size_t count = samples.size();
+    add(name, metrics::Type::gauge, help, count,
+        [name, key, samples = std::move(samples)](std::string& out, std::size_t at) {
+            metrics::write_sample(out, name, metrics::label(key, samples[at].first), samples[at].second);
+        });
+}
+
 void Page::add_text(std::function<void(std::string& out)> write) {
     metrics_.push_back({.name = {},
                         .type = {},

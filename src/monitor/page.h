@@ -3,9 +3,11 @@
 // copies of the numbers, so that the client may read as slowly as it likes.
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <moldau/metrics/text_format.h>
@@ -29,6 +31,12 @@ class Page {
         add(name, type, help, 1,
             [name, value](std::string& out, std::size_t /*index*/) { metrics::write_sample(out, name, {}, value); });
     }
+
+    /// The values of one label, each with its number.
+    using Labeled = std::vector<std::pair<std::string, std::uint64_t>>;
+
+    /// Adds a gauge whose samples have the one label `key`.
+    void add_labeled(std::string_view name, std::string_view help, std::string_view key, Labeled samples);
 
     /// Adds text with headers of its own, which is written in one step.
     void add_text(std::function<void(std::string& out)> write);
