@@ -82,9 +82,7 @@ Task<Result<>> Services::start() {
         registry = made.get();
         return made;
     };
-    const Result<> started =
-        co_await start({"schema registry", registry_listener_key}, options_.registry, make_registry);
-    if (!started) co_return started;
+    MOLDAU_CO_CHECK(co_await start({"schema registry", registry_listener_key}, options_.registry, make_registry));
     const Make make_console = [&](const http::Host& host) {
         return console::make_console(host,
                                      {.registry = registry,

@@ -246,8 +246,7 @@ Task<Outcome<>> Session::negotiate(Link& link, TimePoint deadline, std::optional
         if (const Result<> whole = reader.finish("ApiVersionsResponse"); !whole)
             co_return std::unexpected(failure_of(whole.error()));
         if (answer.error_code == ErrorCode::rebootstrap_required) co_return failed(FailureKind::not_found, "");
-        if (answer.error_code != ErrorCode::none)
-            co_return std::unexpected(failure_of(answer.error_code, "the versions of its APIs"));
+        CLI_CO_CHECK(check_error(answer.error_code, "the versions of its APIs"));
         for (const auto& api : answer.api_keys)
             link.versions.emplace(api.api_key, VersionRange{api.min_version, api.max_version});
         link.lacks_lease = std::ranges::any_of(answer.supported_features, [](const auto& feature) {

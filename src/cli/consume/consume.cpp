@@ -26,8 +26,7 @@ Task<Outcome<std::vector<std::int32_t>>> find_partitions(Session& session, const
     if (topic == nullptr || topic->error == ErrorCode::unknown_topic_or_partition)
         co_return failed(FailureKind::not_found,
                          fmt::format("topic '{}' does not exist; 'moldau topic list' lists the topics", asked.topic));
-    if (topic->error != ErrorCode::none)
-        co_return std::unexpected(failure_of(topic->error, fmt::format("topic '{}'", asked.topic)));
+    CLI_CO_CHECK(check_error(topic->error, fmt::format("topic '{}'", asked.topic)));
     for (const std::int32_t index : asked.partitions)
         if (!topic->partitions.contains(index))
             co_return no_such_partition(asked.topic, index, topic->partitions.size());

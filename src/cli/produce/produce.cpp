@@ -23,8 +23,7 @@ Task<Outcome<std::vector<std::int32_t>>> find_partitions(Session& session, const
     if (topic == nullptr || topic->error == ErrorCode::unknown_topic_or_partition)
         co_return failed(FailureKind::not_found,
                          fmt::format("topic '{0}' does not exist; 'moldau topic create {0}' creates it", asked.topic));
-    if (topic->error != ErrorCode::none)
-        co_return std::unexpected(failure_of(topic->error, fmt::format("topic '{}'", asked.topic)));
+    CLI_CO_CHECK(check_error(topic->error, fmt::format("topic '{}'", asked.topic)));
     if (asked.partition && !topic->partitions.contains(*asked.partition))
         co_return no_such_partition(asked.topic, *asked.partition, topic->partitions.size());
     co_return keys_of(topic->partitions);

@@ -44,9 +44,8 @@ Outcome<raft::VoterSet> choose_voters(const StorageFormat& asked, const NodeProp
     }
     if (asked.initial_controllers.empty()) return raft::VoterSet();
     const std::string listener = node.is_controller ? node.controller_endpoints.front().listener : "";
-    Outcome<raft::VoterSet> voters = parse_initial_voters(asked.initial_controllers, listener);
-    if (!voters) return voters;
-    MOLDAU_CHECK(check_own_entry(*voters, node));
+    MOLDAU_TRY(voters, parse_initial_voters(asked.initial_controllers, listener));
+    MOLDAU_CHECK(check_own_entry(voters, node));
     return voters;
 }
 
@@ -184,10 +183,8 @@ Outcome<> format(Environment& environment, const StorageFormat& asked) {
     MOLDAU_TRY(locks, lock_all(environment.disk(), directories));
     if (directories.empty())
         (void)environment.terminal().write_output(bytes_of("All of the log directories are already formatted.\n"));
-    for (const std::string& path : directories) {
-        Outcome<> formatted = format_directory(environment, path, asked, node, voters, levels, users);
-        if (!formatted) return formatted;
-    }
+    for (const std::string& path : directories)
+        MOLDAU_CHECK(format_directory(environment, path, asked, node, voters, levels, users));
     if (node.is_controller && !voters.empty() && voters.find(node.node_id) == nullptr)
         environment.terminal().write_error(
             fmt::format("moldau: node {} is not among --initial-controllers, so it only observes the quorum; 'moldau "

@@ -177,8 +177,7 @@ Task<Outcome<>> store_table_report(GroupClient& groups, metadata::Table table, T
     }
     CLI_CO_TRY(errors, co_await groups.commit(group_of(table), {}, std::move(offsets), std::move(texts)));
     for (const auto& [name, error] : errors)
-        if (error != protocol::ErrorCode::none)
-            co_return std::unexpected(failure_of(error, fmt::format("group '{}'", group_of(table))));
+        CLI_CO_CHECK(check_error(error, fmt::format("group '{}'", group_of(table))));
     co_return Outcome<>();
 }
 

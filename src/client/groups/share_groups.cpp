@@ -87,8 +87,7 @@ Task<Outcome<>> GroupClient::set_offsets(std::string group, bool is_share, Parti
     auto change = is_share ? alter_share_offsets(group, offsets) : commit(group, {}, offsets, metadata);
     MOLDAU_CO_TRY(errors, co_await std::move(change));
     for (const auto& [name, error] : errors)
-        if (error != protocol::ErrorCode::none)
-            co_return std::unexpected(failure_of(error, fmt::format("group '{}', {}", group, to_text(name))));
+        CLI_CO_CHECK(check_error(error, fmt::format("group '{}', {}", group, to_text(name))));
     co_return Outcome<>();
 }
 

@@ -3,6 +3,7 @@
 #include <boost/json/serialize.hpp>
 
 #include <moldau/base/assert.h>
+#include <moldau/base/find_value.h>
 #include <moldau/base/json_reader.h>
 
 #include "subject.h"
@@ -179,16 +180,12 @@ const Versions& Store::versions(std::string_view subject) const {
 }
 
 const Version* Store::find(const VersionKey& key) const {
-    const Versions& all = versions(key.subject);
-    const auto found = all.find(key.version);
-    return found == all.end() ? nullptr : &found->second;
+    return find_value(versions(key.subject), key.version);
 }
 
 const IdEntry* Store::find_id(std::string_view context, SchemaId id) const {
-    const auto ids = contexts_.find(context);
-    if (ids == contexts_.end()) return nullptr;
-    const auto found = ids->second.ids.find(id);
-    return found == ids->second.ids.end() ? nullptr : &found->second;
+    const Context* ids = find_value(contexts_, context);
+    return ids != nullptr ? find_value(ids->ids, id) : nullptr;
 }
 
 std::vector<const IdEntry*> Store::find_guid(const std::string& guid) const {

@@ -3,6 +3,7 @@
 #include <moldau/base/log.h>
 #include <moldau/base/plural.h>
 #include <moldau/base/version.h>
+#include <moldau/client/admin/configs.h>
 #include <moldau/protocol/batch_builder.h>
 #include <moldau/protocol/conditional_append.h>
 #include <moldau/protocol/messages/api_versions.h>
@@ -23,7 +24,6 @@ namespace {
 /// In this group Confluent's registry and Karapace elect their writer.
 constexpr const char* election_group = "schema-registry";
 constexpr const char* offsets_topic = "__consumer_offsets";
-constexpr std::int8_t topic_resource = 2;
 constexpr std::int32_t request_timeout_ms = 2000;
 constexpr runtime::Duration writer_timeout = std::chrono::seconds(4);
 constexpr std::int16_t api_versions_with_features = 3;
@@ -84,19 +84,14 @@ Task<Outcome<>> KafkaTopic::prepare_writes() {
         return topic != nullptr && topic->error == ErrorCode::unknown_topic_or_partition;
     };
     // Without that topic there are no groups, and asking for one would create it.
-    if (!is_missing(offsets_topic))
-        if (Outcome<> alone = co_await check_other_registry(); !alone) co_return alone;
-    if (is_missing(schemas_topic))
-        if (Outcome<> created = co_await create(); !created) co_return created;
+    if (!is_missing(offsets_topic)) MOLDAU_CO_CHECK(co_await check_other_registry());
+    if (is_missing(schemas_topic)) MOLDAU_CO_CHECK(co_await create());
     co_return co_await check_cleanup_policy();
 }
 
 Task<Outcome<>> KafkaTopic::check_cleanup_policy() {
-    protocol::DescribeConfigsRequest request;
-    auto& resource = request.resources.emplace_back();
-    resource.resource_type = topic_resource;
-    resource.resource_name = protocol::Text::borrow(schemas_topic);
-    resource.configuration_keys->emplace_back("cleanup.policy");
+    const auto request =
+        client::configs_request(client::ConfigEntity::Kind::topic, {std::string(schemas_topic)}, {"cleanup.policy"});
     const auto response = co_await admin_.call(request);
     if (!response) co_return retry_after(response.error());
     for (const auto& result : response->message.results) {
