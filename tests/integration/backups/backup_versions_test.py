@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The stores of earlier releases restore whole."""
+"""The stores that earlier releases have written restore whole."""
 
 import json
 import shutil
@@ -8,28 +8,19 @@ import unittest
 from restoring import RestoringTest
 
 # isort: split
-import moldau_broker
-import tiers
+import stored_data
 from object_stores import remote
 
-STORE = moldau_broker.ROOT / "tests/golden/backups/release-0.6"
-VALUES = tiers.values(0, 200, 20)
-RECORDS = [f"{offset}::{VALUES[offset]}" for offset in range(7, 200)]
-
-
-def as_of_release_0_5(backup):
-    """That release knew neither the brokers that copy segments, nor the backup's id."""
-    del backup["copiers"], backup["writer"]["sequence"]
-    return backup
+STORES = stored_data.GOLDEN / "backups"
 
 
 def as_version_1(backup):
-    """It has the log starts, but neither packs nor the ends of the remote segments."""
+    """Release 0.3 wrote the log starts, but neither packs nor the ends of the remote segments."""
     topics = [
         {
             "name": topic["name"],
             "id": topic["id"],
-            "log_starts": [[each["index"], each["start"]] for each in topic["partitions"] if each["copied_end"] > 7],
+            "log_starts": [[each["index"], each["start"]] for each in topic["partitions"] if not each["extents"]],
         }
         for topic in backup["topics"]
     ]
@@ -38,32 +29,55 @@ def as_version_1(backup):
 
 
 class BackupVersionsTest(RestoringTest):
-    def put_store(self, convert=lambda backup: backup):
-        shutil.copytree(STORE, self.root, dirs_exist_ok=True)
-        (path,) = self.root.glob("moldau/*/backups/*.json")
-        path.write_text(json.dumps(convert(json.loads(path.read_text()))))
-        return f"--backup={path.parts[-3]}/{int(path.stem)}"
+    def put_store(self, release):
+        """Returns the contents that the release has served, by the names of its backups. The newest comes last."""
+        shutil.copytree(STORES / f"release-{release}", self.root, dirs_exist_ok=True)
+        return json.loads((STORES / f"release-{release}.json").read_text())
 
-    def assert_restored(self, name, plain):
-        self.assertEqual(remote(self.directory, self.store, "verify", name).returncode, 0)
+    def put_changed_store(self, release, change):
+        """Changes the newest backup, and returns its contents."""
+        *_, (name, served) = self.put_store(release).items()
+        path = max(self.root.glob(f"moldau/{name.split('/')[0]}/backups/*.json"))
+        path.write_text(json.dumps(change(json.loads(path.read_text()))))
+        return served
+
+    def assert_restored(self, release, knows_ends=True):
+        (earlier, served_earlier), (newest, served) = self.put_store(release).items()
+        for name in (earlier, newest):
+            verified = remote(self.directory, self.store, "verify", f"--backup={name}")
+            self.assertEqual(verified.returncode, 0, verified.stdout + verified.stderr)
         self.old.run(*self.restore, "--execute")
-        self.assertEqual(self.read_with_offsets(self.old, "tiered"), RECORDS)
-        self.assertEqual(self.read_with_offsets(self.old, "plain"), plain)
-        self.assertEqual(self.old.run("consume", "tiered", "--group", "readers", "-e").split(), VALUES[100:])
+        self.assertEqual(stored_data.contents(self.old, self.old_registry, *served["records"]), served)
         self.assertIn("User:app", self.old.run("acl", "list"))
-        self.assertIn("Order", json.dumps(self.old_registry.schema(1)))
+        self.assertIn("cleanup.policy: compact", self.old.run("export"))
+        _, site, registry = self.start()
+        owner, time_ms = earlier.split("/")
+        site.run(*self.restore, f"--backup={owner}", "--at", int(time_ms) + 1, "--execute")
+        if not knows_ends:
+            tiered = served_earlier["records"]["tiered"]
+            tiered += [each for each in served["records"]["tiered"] if each not in tiered]
+        self.assertEqual(stored_data.contents(site, registry, *served["records"]), served_earlier)
 
-    def test_release_0_6(self):
-        self.assert_restored(self.put_store(), RECORDS)
+    def test_release_0_4(self):
+        self.assert_restored("0.4", knows_ends=False)
 
     def test_release_0_5(self):
-        self.assert_restored(self.put_store(as_of_release_0_5), RECORDS)
+        self.assert_restored("0.5")
+
+    def test_release_0_6(self):
+        self.assert_restored("0.6")
 
     def test_version_1(self):
-        self.assert_restored(self.put_store(as_version_1), [])
+        served = self.put_changed_store("0.4", as_version_1)
+        self.old.run(*self.restore, "--execute")
+        found = stored_data.contents(self.old, self.old_registry, *served["records"])
+        self.assertEqual(found["records"], {"tiered": served["records"]["tiered"], "plain": [], "compacted": []})
+        self.assertEqual(found["offsets"]["tiered"], served["offsets"]["tiered"])
+        self.assertEqual(found["schemas"], served["schemas"])
+        self.assertIn("User:app", self.old.run("acl", "list"))
 
     def test_segment_of_a_replaced_history_is_left_out(self):
-        last = max(STORE.glob("tiered-*/0/*.log"))
+        last = max(STORES.glob("release-0.6/tiered-*/0/*.log"))
         start, segment_id = int(last.stem[:20]), last.stem[21:]
 
         def disown_last_segment(backup):
@@ -72,9 +86,11 @@ class BackupVersionsTest(RestoringTest):
             topic["partitions"][0]["copied_end"] = start
             return backup | {"forked_at": 1}
 
-        self.put_store(disown_last_segment)
+        records = self.put_changed_store("0.6", disown_last_segment)["records"]["tiered"]
         self.old.run(*self.restore, "--execute")
-        self.assertEqual(self.old.read("tiered"), VALUES[7:start])
+        earlier = [each for each in records if int(each.split("|")[0]) < start]
+        self.assertLess(len(earlier), len(records))
+        self.assertEqual(stored_data.records(self.old, "tiered"), earlier)
 
 
 if __name__ == "__main__":
