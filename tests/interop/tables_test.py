@@ -4,10 +4,10 @@
 pyiceberg, DuckDB and Spark must each find every committed offset once. A soak run writes 2 GB and kills 20 times.
 """
 
+import contextlib
 import json
 import pathlib
 import random
-import struct
 import sys
 import tempfile
 import time
@@ -20,14 +20,13 @@ import client_packages
 import iceberg_catalog
 import iceberg_readers
 import iceberg_tables as tables
-import last_release
 import moldau_broker
 import processes
 import soak
-import wire
+import stored_data
 from cluster import Cluster
 from mirrors import Site
-from schema_registry import Registry, framed
+from schema_registry import Registry
 
 KILLS, BYTES = (20, 2_000_000_000) if soak.IS_SOAK else (4, 50_000_000)
 PARTITIONS, RETENTION_S, INTERVAL_S = 6, 3, 1
@@ -169,39 +168,20 @@ class DirectoryTest(unittest.TestCase):
         rows = engines.rows("duckdb", iceberg_readers.Table("t", directory=directory / "lake"), columns=["value"])
         self.assertEqual(rows, [{"value": "a"}, {"value": "ü"}])
 
-    def test_table_of_the_last_release_goes_on_and_three_engines_read_it(self):
-        directory = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
-        *ports, registry_port = processes.free_ports(3)
-        registry, lake = Registry(registry_port), directory / "lake"
-        settings = {"moldau.registry.listener": registry.address, "moldau.tables.directory": lake}
-
-        def order(name, kind):
-            return {"type": "record", "name": "Order", "fields": [{"name": name, "type": kind}]}
-
-        steps = (
-            (last_release.binary(), (), order("userId", "int"), b"\2"),
-            (None, (), order("userId", "double"), struct.pack("<d", 2.5)),
-            (None, ("partitioning=none", "lower.case.names=true"), ["null", order("userId", "int")], b"\2\6"),
-        )
-        for number, (program, changes, schema, data) in enumerate(steps):
-            with moldau_broker.MoldauBroker(directory, ports, settings, executable=program) as node:
-                site = Site(node.address)
-                if number == 0:
-                    registry.call("PUT", "/config", {"compatibility": "NONE"})
-                    tables.create(site, "t", "schema")
-                for change in changes:
-                    site.run("topic", "alter", "t", "--add", f"moldau.table.{change}")
-                tables.catch_up(site, "t")
-                record = framed(registry.register("t-value", json.dumps(schema)), data)
-                with wire.Connection(node.port) as connection:
-                    connection.produce("t", wire.record_batch([record]))
-                tables.catch_up(site, "t")
-                node.stop()
-        engines = self.enterContext(iceberg_readers.Engines(directory))
+    def test_tables_of_earlier_releases_go_on_and_three_engines_read_them(self):
         query = "SELECT userId AS a, userId_double AS b FROM t ORDER BY _kafka_offset"
-        for engine in iceberg_readers.ENGINES:
-            rows = engines.query(engine, iceberg_readers.Table("t", directory=lake), query)
-            self.assertEqual([(row["a"], row["b"]) for row in rows], [(1, None), (None, 2.5), (3, None)], engine)
+        for release in stored_data.RELEASES:
+            with self.subTest(release), tempfile.TemporaryDirectory() as name, contextlib.chdir(name):
+                directory, registry = pathlib.Path(name), Registry(*processes.free_ports(1))
+                stored_data.unpack_directories(release, directory)
+                own = {"moldau.registry.listener": registry.address, "moldau.tables.directory": stored_data.LAKE}
+                with moldau_broker.MoldauBroker(directory / "stopped", overrides=stored_data.NODE | own) as node:
+                    stored_data.continue_table(node, registry)
+                with iceberg_readers.Engines(directory) as engines:
+                    for engine in iceberg_readers.ENGINES:
+                        rows = engines.query(engine, iceberg_readers.Table("t", directory=stored_data.LAKE), query)
+                        found = [(row["a"], row["b"]) for row in rows]
+                        self.assertEqual(found, [(1, None), (None, 2.5), (3, None)], engine)
 
 
 if __name__ == "__main__":
