@@ -62,14 +62,18 @@ def choose_units(commands: list[Unit], chosen: set[str]) -> list[tuple[Unit, set
     with concurrent.futures.ThreadPoolExecutor(CORES) as threads:
         units = list(zip(own, threads.map(inputs_of, own), strict=True))
     headers = {path for path in chosen if path.endswith(".h")}.difference(*(paths for _, paths in units))
-    for unit in commands:
-        # Only a unit of the header's own module is likely to read it.
+
+    def is_of_other_module(unit: Unit) -> bool:
         modules = {part for source in sources_of(unit) for part in pathlib.Path(source).parent.parts[-2:]}
-        if unit not in own and any(pathlib.Path(header).parent.name in modules for header in headers):
-            paths = inputs_of(unit)
-            if headers & paths:
-                units.append((unit, paths))
-                headers -= paths
+        return all(pathlib.Path(header).parent.name not in modules for header in headers)
+
+    # A unit of the header's own module is most likely to read it.
+    for unit in sorted(commands, key=is_of_other_module):
+        if headers and unit not in own and headers & (paths := inputs_of(unit)):
+            units.append((unit, paths))
+            headers -= paths
+    for header in sorted(headers):
+        print(f"{header} is not checked, because no source of this build includes it", file=sys.stderr)
     return units
 
 
