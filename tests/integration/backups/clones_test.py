@@ -118,10 +118,29 @@ class ClonesTest(CopiedDisks):
             processes.wait_until(lambda of=node: any(PAUSED_REMOVAL in line for line in of.server.lines()), "the pause")
         self.assertTrue(self.old.read("t") == RECORDS + MORE)
         self.assertTrue(site.read("other") == RECORDS)
+        self.assertEqual(self.problems(self.old), ["remote-generations"])
+        self.assertIn("Stop it first", self.forget(self.old, owner, "--accept-loss").stderr)
         clone.kill()
         self.assertEqual(self.forget(self.old, owner, "--accept-loss").returncode, 0)
         processes.wait_until(lambda: not list(self.root.glob("other-*/0/*")), "the removal")
         self.assertTrue(self.old.read("t") == RECORDS + MORE)
+        processes.wait_until(lambda: not self.problems(self.old), "a healthy cluster")
+
+    def test_clone_removes_no_segment_of_the_original_that_it_has_locked_out(self):
+        self.fill_tiered()
+        self.old_node.server.pause()
+        clone = self.enterContext(self.node_from(self.copy_data()))
+        site = Site(clone.address)
+        site.run("topic", "create", "of-the-clone")
+        self.await_backup("of-the-clone")
+        self.old_node.server.resume()
+        (marker,) = processes.wait_until(lambda: list(self.root.glob("moldau/*/locked-out")), "the marker")
+        site.run("config", "alter", "--brokers", "--add", f"{backups.DELAY_KEY}=0")
+        site.run("topic", "delete", "t")
+        processes.wait_until(lambda: self.problems(site) == ["remote-generations"], "the pause")
+        self.assertIn("locked out", self.forget(site, marker.parent.name).stderr)
+        self.assertTrue(self.old.read("t") == RECORDS)
+        self.assertEqual(self.begin_generation(self.old), marker.parent.name)
 
 
 if __name__ == "__main__":

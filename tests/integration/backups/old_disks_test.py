@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """A cluster starts from disks that are older than its newest backup."""
 
+import json
 import re
 import shlex
 import shutil
@@ -101,6 +102,30 @@ class OldDisksTest(CopiedDisks):
         self.assertTrue(self.old.read("t") == RECORDS + OTHER)
         self.assertEqual(without_temporary_files(find_orphans(self.directory, self.store, self.old.bootstrap)), {})
         self.assertEqual(remote(self.directory, self.store, "verify").returncode, 0)
+
+    def test_backup_without_a_list_is_not_restored_beside_another_generation(self):
+        self.fill_tiered()
+        copy = self.copy_disk()
+        former = owner_of(self.fill_tiered(MORE))
+        self.put_back(copy)
+        self.old_node.start()
+        self.begin_generation(self.old)
+        self.fill_tiered(OTHER)
+        for path in self.root.glob(f"moldau/{former}/backups/*.json"):  # As Moldau 0.6 has written them.
+            backup = json.loads(path.read_text())
+            backup.pop("catalogue", None)
+            path.write_text(json.dumps(backup))
+        undo = (*self.restore, f"--backup={former}", "--topics", "t", "--as", "former", "--accept-loss")
+        self.assertIn("another generation of the cluster", self.old.rejects(*undo, "--execute"))
+
+    def test_forget_waits_for_the_first_backup_of_the_new_generation(self):
+        self.fill_tiered()
+        copy = self.copy_disk()
+        former = owner_of(self.fill_tiered(MORE))
+        self.put_back(copy)
+        self.old_node.start(**{"moldau.remote.backup.interval.ms": 0, backups.RECORDS_KEY: "false"})
+        self.begin_generation(self.old)
+        self.assertIn("could stay in the store for good", self.objections_to_forgetting(self.old, former))
 
     def test_records_that_a_log_has_lost_are_guarded_while_no_restored_topic_has_them(self):
         self.back_up("t")

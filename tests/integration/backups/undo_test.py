@@ -7,7 +7,7 @@ import time
 import unittest
 
 from integration import processes
-from restoring import HOUR_MS, RECORDS, RestoringTest
+from restoring import HOUR_MS, IDLE, RECORDS, RestoringTest
 
 # isort: split
 import backups
@@ -95,6 +95,35 @@ class UndoTest(RestoringTest):
         self.assertIn("'typo' matches no topic", self.old.rejects(*self.restore, "--topics", "a,typo"))
         self.old.run(*self.restore, "--topics", "b", "--execute")
         self.assertEqual(self.old.read("b"), [*RECORDS, "later"])
+
+    def test_topic_whose_segments_no_backup_lists_is_not_restored_empty(self):
+        tiers.create(self.old, "t", **IDLE)
+        self.await_backup('"t"')
+        self.old_node.stop()
+        self.old_node.start(**{"moldau.remote.backup.interval.ms": 0})
+        self.old.write("t", RECORDS, *tiers.SMALL_BATCHES)
+        self.await_copies(self.old_node, "t", len(RECORDS))
+        self.old.run("topic", "delete", "t")
+        undo = (*self.restore, "--topics", "t", "--execute")
+        self.assertIn("--all-segments takes those", self.old.rejects(*undo))
+        self.old.run(*undo, "--all-segments")
+        self.assertEqual(self.old.read("t"), RECORDS)
+
+    def test_list_of_a_catalogue_that_has_lost_records_replaces_no_earlier_one(self):
+        self.fill("t")
+        earlier = backups.wait_for_end(self.root, "t", len(RECORDS))
+        self.old_node.kill()
+        owner, time_ms = earlier.pop("name").split("/")
+        for path in self.root.glob("moldau/*/*/*"):
+            path.unlink()
+        emptied = [each | {"extents": [], "truncations": 1} for each in earlier["catalogue"]]
+        for time_of_backup, backup in ((int(time_ms), earlier), (int(time_ms) + 1, earlier | {"catalogue": emptied})):
+            (self.root / f"moldau/{owner}/backups/{time_of_backup:020}.json").write_text(json.dumps(backup))
+        _, site, _ = self.start()
+        chosen = (*self.restore, f"--backup={owner}/{time_ms}", "--execute")
+        self.assertIn("list of remote segments cannot be read", site.rejects(*chosen))
+        site.run(*chosen, "--accept-loss")
+        self.assertEqual(site.read("t"), RECORDS)
 
     def test_objects_that_a_lost_catalogue_named_are_no_orphans(self):
         self.fill("t")
