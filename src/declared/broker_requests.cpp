@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <ranges>
 #include <span>
 
 #include <fmt/format.h>
@@ -153,8 +154,7 @@ class ChangeSender {
         };
         std::vector<std::string> created;
         for (const auto batch : request_batches(changes_.new_topics, records_of)) {
-            std::vector<NewTopic> topics;
-            for (const TopicChange& change : batch) topics.push_back(new_topic(change));
+            auto topics = batch | std::views::transform(new_topic) | std::ranges::to<std::vector>();
             MOLDAU_CO_TRY(results,
                           co_await client::create_topics(session_, std::move(topics), {.dry_run = validates_}));
             for (const TopicResult& result : results) {
@@ -218,8 +218,7 @@ class ChangeSender {
 
     Task<Outcome<>> delete_acls() {
         for (const auto batch : request_batches(changes_.deleted_acls, acl_weight)) {
-            std::vector<metadata::AclFilter> filters;
-            for (const metadata::Acl& acl : batch) filters.push_back(exact_filter(acl));
+            auto filters = batch | std::views::transform(exact_filter) | std::ranges::to<std::vector>();
             const AclChanges removed = co_await remove_acls(session_, std::move(filters));
             if (removed.failure && removed.failure->code != FailureKind::not_found)
                 co_return std::unexpected(*removed.failure);

@@ -197,8 +197,7 @@ Task<Outcome<ClusterState>> fetch_declared_sections(Session& session, const Clus
     if (declared.config) MOLDAU_CO_CHECK(co_await fetch_cluster_settings(session, state));
     if (declared.topics) MOLDAU_CO_CHECK(co_await fetch_topic_states(session, &*declared.topics, state));
     if (declared.groups) {
-        std::set<std::string> names;
-        for (const auto& [name, group] : *declared.groups) names.insert(name);
+        auto names = *declared.groups | std::views::keys | std::ranges::to<std::set>();
         MOLDAU_CO_CHECK(co_await fetch_group_states(session, std::move(names), state));
     }
     if (declared.acls) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cctype>
 #include <cmath>
+#include <ranges>
 #include <set>
 
 #include <fmt/format.h>
@@ -120,9 +121,7 @@ std::string YamlValue::name() const {
 
 std::vector<std::string> YamlValue::names() const {
     if (!is_list()) return {name()};
-    std::vector<std::string> names;
-    for (const YamlValue& item : items()) names.push_back(item.name());
-    return names;
+    return items() | std::views::transform(&YamlValue::name) | std::ranges::to<std::vector>();
 }
 
 std::string_view YamlValue::choice(std::initializer_list<std::string_view> choices) const {

@@ -1,6 +1,7 @@
 #include "arguments/arguments.h"
 
 #include <algorithm>
+#include <ranges>
 #include <sstream>
 
 #include <fmt/format.h>
@@ -146,9 +147,7 @@ Finished refusal(const CLI::App& root, const CLI::ParseError& error) {
         if (app == last) break;
     }
     if (const auto commands = commands_of(*last); last->get_require_subcommand_min() > 0) {
-        std::vector<std::string> names;
-        names.reserve(commands.size());
-        for (const CLI::App* each : commands) names.push_back(each->get_name());
+        const auto names = commands | std::views::transform(&CLI::App::get_name);
         return wrong(last, fmt::format("'{}' needs a command: {}", path_of(last), fmt::join(names, ", ")));
     }
     const auto missing = last->get_options([](const CLI::Option* option) {

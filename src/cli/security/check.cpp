@@ -1,5 +1,7 @@
 // `security check`: connects once for each layer, so that a failure names its layer.
 
+#include <ranges>
+
 #include <moldau/base/utc.h>
 #include <moldau/net/client.h>
 #include <moldau/protocol/messages/api_versions.h>
@@ -22,9 +24,7 @@ runtime::Task<Result<std::unique_ptr<net::Client>>> connect_with(const Context& 
 runtime::Task<Result<std::vector<std::string>>> offered_mechanisms(const Context& context, net::Client& client) {
     const protocol::SaslHandshakeRequest request;
     MOLDAU_CO_TRY(reply, co_await client.call(request, 1, context.session.deadline()));
-    std::vector<std::string> names;
-    for (const protocol::Text& name : reply.message.mechanisms) names.push_back(name.str());
-    co_return names;
+    co_return reply.message.mechanisms | std::views::transform(&protocol::Text::str) | std::ranges::to<std::vector>();
 }
 
 runtime::Task<Outcome<>> check_endpoint(const Context& context, const ClientSecurity& own,

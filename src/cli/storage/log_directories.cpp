@@ -1,6 +1,7 @@
 #include "storage/log_directories.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -55,10 +56,8 @@ LogDirectory inspect_one(runtime::Disk& disk, const std::string& path) {
 }  // namespace
 
 std::vector<LogDirectory> inspect(runtime::Disk& disk, const std::vector<std::string>& paths) {
-    std::vector<LogDirectory> directories;
-    directories.reserve(paths.size());
-    for (const std::string& path : paths) directories.push_back(inspect_one(disk, path));
-    return directories;
+    const auto inspect_path = [&disk](const std::string& path) { return inspect_one(disk, path); };
+    return paths | std::views::transform(inspect_path) | std::ranges::to<std::vector>();
 }
 
 std::optional<std::string> find_misplaced_metadata_log(const std::vector<LogDirectory>& directories,

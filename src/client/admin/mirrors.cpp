@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <ranges>
 
 #include <moldau/client/admin/mirrors.h>
 #include <moldau/metadata/mirrors.h>
@@ -63,10 +64,8 @@ protocol::DescribeMirrorsRequest mirrors_request(MirrorAction action, const std:
 Task<std::vector<MirrorsAnswer>> ask_all_about_mirrors(Session& session,
                                                        const protocol::DescribeMirrorsRequest& request,
                                                        const std::vector<NodeId>& brokers) {
-    std::vector<Task<MirrorsAnswer>> calls;
-    calls.reserve(brokers.size());
-    for (const NodeId broker : brokers) calls.push_back(ask_about_mirrors(session, request, broker));
-    return runtime::all(session.shard(), std::move(calls));
+    const auto ask = [&](NodeId broker) { return ask_about_mirrors(session, request, broker); };
+    return runtime::all(session.shard(), brokers | std::views::transform(ask) | std::ranges::to<std::vector>());
 }
 
 /// Returns the first success in the order of the brokers' ids, or else the first failure.

@@ -1,3 +1,5 @@
+#include <ranges>
+
 #include <moldau/client/consumer_protocol.h>
 #include <moldau/protocol/reader.h>
 #include <moldau/protocol/records/consumer_protocol_assignment.h>
@@ -47,9 +49,7 @@ std::optional<std::vector<std::string>> read_subscription(ByteView bytes) {
     const auto version = reader.integer<std::int16_t>();
     const auto subscription = protocol::ConsumerProtocolSubscription::decode(reader, 0);
     if (!reader.ok() || version < 0) return std::nullopt;
-    std::vector<std::string> topics;
-    for (const auto& topic : subscription.topics) topics.push_back(topic.str());
-    return topics;
+    return subscription.topics | std::views::transform(&protocol::Text::str) | std::ranges::to<std::vector>();
 }
 
 Bytes write_subscription(const std::vector<std::string>& topics) {

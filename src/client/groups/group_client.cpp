@@ -1,3 +1,5 @@
+#include <ranges>
+
 #include <fmt/format.h>
 
 #include <moldau/client/group_client.h>
@@ -62,9 +64,7 @@ Task<Outcome<std::vector<ListedGroup>>> GroupClient::list_once(const protocol::L
             groups[group.group_id.str()] = {group.group_id.str(), group.group_type.str(), group.group_state.str(),
                                             group.protocol_type.str(), node};
     }
-    std::vector<ListedGroup> listed;
-    for (auto& [id, group] : groups) listed.push_back(std::move(group));
-    co_return listed;
+    co_return groups | std::views::values | std::views::as_rvalue | std::ranges::to<std::vector>();
 }
 
 Task<Outcome<std::vector<std::string>>> GroupClient::consumer_groups(bool with_other_kinds) {

@@ -1,4 +1,5 @@
 #include <map>
+#include <ranges>
 
 #include <moldau/client/consumer.h>
 #include <moldau/client/latest_records.h>
@@ -28,10 +29,7 @@ Task<Outcome<std::vector<KeyedRecord>>> collect_latest(Consumer& consumer) {
             if (const Result<> read = reader.read(part.records, part.from, {}, take); !read)
                 co_return std::unexpected(failure_of(read.error()));
     }
-    std::vector<KeyedRecord> latest;
-    latest.reserve(records.size());
-    for (auto& [offset, record] : records) latest.push_back(std::move(record));
-    co_return latest;
+    co_return records | std::views::values | std::views::as_rvalue | std::ranges::to<std::vector>();
 }
 
 }  // namespace

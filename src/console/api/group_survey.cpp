@@ -1,5 +1,7 @@
 #include "api/group_survey.h"
 
+#include <ranges>
+
 #include <moldau/client/admin/lag.h>
 #include <moldau/client/offsets.h>
 #include <moldau/protocol/messages/describe_share_group_offsets.h>
@@ -170,9 +172,7 @@ runtime::Task<void> add_lag_reports(client::Session& session, GroupSummaries& gr
     GroupSummaries chosen;
     for (const auto& [rank, group] : ranked) chosen[group->listed.id].listed = group->listed;
     for (const GroupBatch& batch : batches_of(chosen)) {
-        std::vector<std::string> ids;
-        ids.reserve(batch.ids.size());
-        for (const protocol::Text& id : batch.ids) ids.push_back(id.str());
+        auto ids = batch.ids | std::views::transform(&protocol::Text::str) | std::ranges::to<std::vector>();
         const auto reports = co_await client::fetch_lag_reports(session, batch.coordinator, std::move(ids));
         for (const auto& [id, report] : reports) {
             GroupSummary& group = groups[id];
