@@ -24,9 +24,7 @@ Task<void> ask(Session& session, NodeId leader, PartitionOffsets& wanted, Failur
         added.partition_index = PartitionIndex(partition.partition);
         added.offset = offset;
     }
-    CallOptions options;
-    options.node = leader;
-    const auto answer = co_await session.call(request, options);
+    const auto answer = co_await session.call(request, {.node = leader});
     if (!answer)
         for (const TopicPartition& partition : asked) failures[partition] = answer.error();
     if (!answer) co_return;

@@ -96,9 +96,7 @@ Task<Outcome<>> describe_at(Session& session, const Share& share, const std::opt
     for (const auto& [topic, index] : share.partitions)
         topic_entry(request.topics, topic).partition_indexes.emplace_back(index);
     request.only_in_transaction = only_in_transaction;
-    CallOptions options;
-    options.node = share.node;
-    CLI_CO_TRY(answer, co_await session.call(request, options));
+    CLI_CO_TRY(answer, co_await session.call(request, {.node = share.node}));
     std::optional<Failure> failure;
     for (const auto& topic : answer->topics) {
         for (const auto& answered : topic.partitions) {
@@ -121,9 +119,7 @@ Task<Outcome<>> describe_at(Session& session, const Share& share, const std::opt
 
 Task<Outcome<>> write_at(Session& session, const Share& share, const protocol::WriteTxnMarkersRequest& request,
                          TopicPartitionSet& left) {
-    CallOptions options;
-    options.node = share.node;
-    CLI_CO_TRY(answer, co_await session.call(request, options));
+    CLI_CO_TRY(answer, co_await session.call(request, {.node = share.node}));
     for (const auto& written : answer->markers)
         for (const auto& answered_topic : written.topics)
             for (const auto& answered : answered_topic.partitions)

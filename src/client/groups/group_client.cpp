@@ -126,8 +126,7 @@ Task<Outcome<PartitionOffsets>> GroupClient::committed(std::string group, Offset
     const auto error_of = [](const protocol::OffsetFetchResponse& response) {
         return response.groups.empty() ? response.error_code : response.groups.front().error_code;
     };
-    CallOptions options;
-    options.max_version = last_offset_version_with_names;
+    const CallOptions options{.max_version = last_offset_version_with_names};
     CLI_CO_TRY(answer, co_await coordinators_.ask(group, request, error_of, options));
     const ErrorCode error = error_of(answer.message);
     if (error == ErrorCode::group_id_not_found) co_return PartitionOffsets();
@@ -171,8 +170,7 @@ Task<Outcome<PartitionErrors>> GroupClient::commit(std::string group, Committer 
                 if (is_for_another_try(partition.error_code)) return partition.error_code;
         return ErrorCode::none;
     };
-    CallOptions options;
-    options.max_version = last_offset_version_with_names;
+    const CallOptions options{.max_version = last_offset_version_with_names};
     CLI_CO_TRY(answer, co_await coordinators_.ask(group, request, error_of, options));
     co_return errors_of(answer->topics);
 }

@@ -101,9 +101,7 @@ Task<Outcome<Membership::JoinAnswer>> Membership::send_join(NodeId coordinator) 
     // The coordinator may have moved to a node that this session has not heard of.
     std::vector<std::string> no_topics;
     CLI_CO_CHECK(co_await joining_->refresh(std::move(no_topics)));
-    CallOptions options;
-    options.node = coordinator;
-    options.timeout = options_.join_timeout;
+    const CallOptions options{.node = coordinator, .timeout = options_.join_timeout};
     groups_.outage().waits_for(
         "the group waits until its other members have joined again, or their sessions have ended");
     co_return co_await joining_->call(request, options);
@@ -165,10 +163,7 @@ Task<Outcome<std::optional<TopicPartitionSet>>> Membership::synchronise(NodeId c
             assigned.assignment = Blob(write_assignment(partitions));
         }
     }
-    CallOptions options;
-    options.node = coordinator;
-    options.timeout = options_.join_timeout;
-    CLI_CO_TRY(answer, co_await joining_->call(request, options));
+    CLI_CO_TRY(answer, co_await joining_->call(request, {.node = coordinator, .timeout = options_.join_timeout}));
     if (answer->error_code != ErrorCode::none) {
         CLI_CO_CHECK(take_error(answer->error_code));
         co_return std::optional<TopicPartitionSet>();
@@ -213,10 +208,7 @@ Task<Outcome<>> Membership::heartbeat() {
     request.group_id = Text::borrow(options_.group);
     request.generation_id = generation;
     request.member_id = Text::borrow(member_id_);
-    CallOptions options;
-    options.node = coordinator;
-    options.timeout = heartbeat_timeout;
-    CLI_CO_TRY(answer, co_await session_.call(request, options));
+    CLI_CO_TRY(answer, co_await session_.call(request, {.node = coordinator, .timeout = heartbeat_timeout}));
     if (generation_ != generation || answer->error_code == ErrorCode::none) co_return Outcome<>();
     const Failure failure = failure_of(answer->error_code, fmt::format("group '{}'", options_.group));
     if (is_for_another_try(answer->error_code)) co_return std::unexpected(failure);
@@ -260,9 +252,7 @@ Task<void> Membership::leave() {
             request.group_id = Text::borrow(options_.group);
             request.member_id = Text::borrow(member_id_);                         // up to version 2
             request.members.emplace_back().member_id = Text::borrow(member_id_);  // from version 3
-            CallOptions options;
-            options.node = *coordinator;
-            options.timeout = leave_timeout;
+            const CallOptions options{.node = *coordinator, .timeout = leave_timeout};
             // Who is not heard is taken for gone after the session's timeout.
             (void)co_await session_.call(request, options);
         }

@@ -39,9 +39,7 @@ protocol::ListOffsetsRequest request_for(const Session& session, const Query& qu
 Task<Outcome<>> ask(Session& session, const Query& query, NodeId leader, TopicPartitionSet& wanted,
                     PartitionOffsets& offsets, Failure& last) {
     const protocol::ListOffsetsRequest request = request_for(session, query, leader, wanted);
-    CallOptions call;
-    call.node = leader;
-    auto answer = co_await session.call(request, call);
+    auto answer = co_await session.call(request, {.node = leader});
     if (!answer && !answer.error().retriable) co_return std::unexpected(answer.error());
     if (!answer) {
         last = answer.error();
