@@ -7,6 +7,7 @@
 #include <moldau/backup/writer.h>
 #include <moldau/base/log.h>
 #include <moldau/declared/exported_state.h>
+#include <moldau/metadata/topic_name.h>
 
 #include "writer/cluster_reader.h"
 #include "writer/record_round.h"
@@ -197,6 +198,7 @@ Task<Outcome<Backup>> Writer::collect(const RoundOptions& options, RoundReport& 
     // Last, so that it has the schema of each record.
     co_await reader_->read_schemas(*last_, next);
     co_await reader_->drop_deleted_topics(*last_, next);
+    if (!next.topics.contains(std::string(metadata::registry_topic))) next.schemas.clear();
     has_compared_ = has_compared_ || (has_surveyed_topics && has_surveyed_catalogue && last_name_);
     report.has_more = records.has_more() || catalogue.has_more();
     report.problem = records.problem().empty() ? catalogue.problem() : records.problem();
