@@ -279,7 +279,7 @@ TEST_F(ClusterCommandsTest, HealthReportsAMoveOnlyIfNothingIsCopied) {
         protocol::ListPartitionReassignmentsResponse response;
         auto& topic = response.topics.emplace_back();
         topic.name = Text("t");
-        topic.partitions.emplace_back().adding_replicas = {NodeId(2)};
+        topic.partitions.push_back({.replicas = {NodeId(1), NodeId(2)}, .adding_replicas = {NodeId(2)}});
         return response;
     });
     bool copies = true;
