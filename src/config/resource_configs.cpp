@@ -110,7 +110,6 @@ constexpr auto topic_config_rows = std::to_array<ConfigDef>({
     {"moldau.schema.content.validation", boolean, "false", any, medium, cluster_wide, works,
      "Whether schema validation also checks that keys and values match their schemas, and not only their schema ids.",
      internal},
-    {"moldau.table.accept.loss", boolean, "false", any, low, cluster_wide, ignored, "Use --accept-loss.", internal},
     {"moldau.table.closure", long_integer, nullptr, at_least(0), low, cluster_wide, works,
      "Stops writes while a broker deletes the topic.", internal},
     {"moldau.table.flush", long_integer, nullptr, at_least(0), low, cluster_wide, works,
