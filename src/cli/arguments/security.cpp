@@ -199,7 +199,7 @@ void define_users(CLI::App& root, Plan& plan) {
     add_user_name(removal, asked->name);
     add_connect_options(removal, plan, false);
     finish_command(removal, plan, asked,
-                   "The user's open connections keep working, so revoke the user's ACLs too.\n\n"
+                   "This ends the user's connections. The user's ACLs stay until you revoke them.\n\n"
                    "Examples:\n"
                    "  moldau user delete alice\n"
                    "  moldau acl revoke alice --all");
