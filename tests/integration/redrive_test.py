@@ -101,6 +101,20 @@ class RedriveTest(unittest.TestCase):
         self.site.run(*self.command, "--execute")
         self.check_each_was_sent_once(foreign=self.values)
 
+    def test_producer_id_is_not_carried_into_another_topic_of_that_name(self):
+        def producers():
+            words = ("txn", "describe-producers", "--topic", "held-topic", "--partition", 0)
+            return {each["producer_id"] for each in self.site.json(*words)}
+
+        self.start_held_run(1).kill()
+        former = producers()
+        self.site.run("topic", "delete", "held-topic")
+        self.site.run("topic", "create", "held-topic", "--partitions", 2)
+        self.start_held_run(1).kill()
+        self.site.run(*self.command, "--execute")
+        self.assertEqual((len(former), former & producers()), (1, set()))
+        self.check_each_was_sent_once()
+
     def test_lost_responses_repeat_nothing(self):
         self.proxy.is_cutting = True
         self.site.run(*self.command, "--execute")

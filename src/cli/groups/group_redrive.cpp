@@ -4,6 +4,8 @@
 
 #include <sstream>
 
+#include <fmt/ranges.h>
+
 #include <moldau/base/json.h>
 #include <moldau/client/admin/configs.h>
 #include <moldau/client/group_client.h>
@@ -37,23 +39,27 @@ constexpr std::int32_t session_timeout_ms = 10'000;
 struct Sending {
     Offset letters_end{};
     TopicPartition source{};
-    Offset source_end{};  ///< before the first record was sent
-    ProducerId producer{};
+    Offset source_end{INT64_MAX};  ///< before the first record was sent
+    /// Of `source` when the last producer was added. In a mirrored or restored topic, its id may be another client's.
+    std::string topic_id{};
+    std::vector<ProducerId> producers{};
 };
 
 std::string text_of_sending(const Sending& sending) {
-    return fmt::format("{} {} {} {} {}", sending.letters_end, sending.source.topic, sending.source.partition,
-                       sending.source_end, sending.producer);
+    return fmt::format("{} {} {} {} {} {}", sending.letters_end, sending.source.topic, sending.source.partition,
+                       sending.source_end, sending.topic_id, fmt::join(sending.producers, " "));
 }
 
 std::optional<Sending> parse_sending(const std::string& text) {
+    std::istringstream words(text);
+    Sending sending;
     std::int64_t letters_end = 0;
     std::int64_t source_end = 0;
-    std::int64_t producer = 0;
-    TopicPartition source;
-    if (!(std::istringstream(text) >> letters_end >> source.topic >> source.partition >> source_end >> producer))
-        return std::nullopt;
-    return Sending{Offset(letters_end), source, Offset(source_end), ProducerId(producer)};
+    words >> letters_end >> sending.source.topic >> sending.source.partition >> source_end >> sending.topic_id;
+    for (std::int64_t id = 0; words >> id;) sending.producers.emplace_back(id);
+    sending.letters_end = Offset(letters_end);
+    sending.source_end = Offset(source_end);
+    return sending.producers.empty() ? std::nullopt : std::optional(sending);
 }
 
 class Redrive {
@@ -146,19 +152,23 @@ class Redrive {
         // The advice is to reset the offset, which would forget that some of these letters were sent.
         for (const auto& [source, of_source] : letters.by_source) CLI_CO_CHECK(co_await check_target(source));
         for (auto& [source, of_source] : letters.by_source) {
-            Sending sending{letters.next, source, no_offset, no_producer_id};
+            Sending sending{.letters_end = letters.next, .source = source};
             SentRecords sent;
             if (interrupted && interrupted->source == source) {
                 sending = *interrupted;
-                CLI_CO_TRY(found, co_await find_sent(session_, source, sending.source_end, sending.producer,
+                CLI_CO_TRY(found, co_await find_sent(session_, source, sending.source_end, sending.producers,
                                                      groups_.outage()));
                 sent = std::move(found);
-            } else if (member_) {
+            }
+            const TopicInfo* topic = session_.topic(source.topic);
+            const std::string topic_id = topic == nullptr ? "unknown" : topic->id.to_string();
+            if (member_ && std::exchange(sending.topic_id, topic_id) != topic_id) {
                 const TopicPartitionSet only{source};
                 CLI_CO_TRY(ends, co_await list_offsets(session_, only, latest_offset, false, groups_.outage()));
                 CLI_CO_TRY(identity, co_await take_producer_id(session_, "a producer id"));
-                sending.source_end = ends.at(source);
-                sending.producer = identity.id;
+                sending.source_end = std::min(sending.source_end, ends.at(source));
+                sending.producers.push_back(identity.id);
+                sent.next_sequence = 0;
                 const std::string text = text_of_sending(sending);
                 CLI_CO_CHECK(co_await commit(partition, from, text));
             }
@@ -187,11 +197,12 @@ class Redrive {
 
     Task<Outcome<>> send_back(const Sending& sending, PartitionLetters& letters, SentRecords& sent) {
         // The sequences go on, so the broker rejects the records if `sent` lacks some that arrived late.
-        const AccumulatorOptions batches{.codec = protocol::Codec::lz4,
-                                         .batch_size_bytes = std::size_t{64} << 10,
-                                         .linger = std::chrono::milliseconds(100),
-                                         .producer = {sending.producer, ProducerEpoch(0)},
-                                         .first_sequence = sent.next_sequence};
+        const AccumulatorOptions batches{
+            .codec = protocol::Codec::lz4,
+            .batch_size_bytes = std::size_t{64} << 10,
+            .linger = std::chrono::milliseconds(100),
+            .producer = {member_ ? sending.producers.back() : no_producer_id, ProducerEpoch(0)},
+            .first_sequence = sent.next_sequence};
         Producer producer(session_, {.topic = sending.source.topic, .max_batches_per_partition = 1}, batches);
         RedriveCount& count = counts_[sending.source];
         while (!letters.empty() && !producer.stopped()) {

@@ -98,8 +98,8 @@ std::size_t hash_of(const RecordContent& content) {
     return (31 * hash(content.key)) + hash(content.value);
 }
 
-Task<Outcome<SentRecords>> find_sent(Session& session, TopicPartition partition, Offset from, ProducerId producer,
-                                     Outage& outage) {
+Task<Outcome<SentRecords>> find_sent(Session& session, TopicPartition partition, Offset from,
+                                     std::vector<ProducerId> producers, Outage& outage) {
     const TopicPartitionSet only{partition};
     CLI_CO_TRY(starts, co_await list_offsets(session, only, earliest_offset, false, outage));
     CLI_CO_TRY(ends, co_await list_offsets(session, only, latest_offset, false, outage));
@@ -116,8 +116,9 @@ Task<Outcome<SentRecords>> find_sent(Session& session, TopicPartition partition,
         if (std::exchange(order.from, next) == next) co_return has_no_record(partition, next);
         protocol::BatchIterator batches(records);
         for (protocol::BatchView batch; batches.next(batch);) {
-            if (batch.producer_id() != producer) continue;
-            sent.next_sequence = protocol::sequence_after(batch.last_sequence(), 1);
+            if (!std::ranges::contains(producers, batch.producer_id())) continue;
+            if (batch.producer_id() == producers.back())
+                sent.next_sequence = protocol::sequence_after(batch.last_sequence(), 1);
             if (const Result<> read = RecordsReader().read(batch.bytes(), from, {}, add); !read)
                 co_return std::unexpected(failure_of(read.error()));
         }

@@ -43,11 +43,11 @@ std::size_t hash_of(const RecordContent& content);
 
 struct SentRecords {
     std::multiset<std::size_t> hashes{};
-    std::int32_t next_sequence = 0;
+    std::int32_t next_sequence = 0;  ///< of the last producer
 };
 
-/// Returns the records that `producer` has appended to `partition` from offset `from` on.
+/// Returns the records that `producers` have appended to `partition` from offset `from` on.
 runtime::Task<Outcome<SentRecords>> find_sent(Session& session, TopicPartition partition, Offset from,
-                                              ProducerId producer, Outage& outage);
+                                              std::vector<ProducerId> producers, Outage& outage);
 
 }  // namespace moldau::cli
