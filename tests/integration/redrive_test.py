@@ -3,6 +3,7 @@
 
 import json
 import random
+import re
 import struct
 import subprocess
 import threading
@@ -114,6 +115,15 @@ class RedriveTest(unittest.TestCase):
         self.site.run(*self.command, "--execute")
         self.assertEqual((len(former), former & producers()), (1, set()))
         self.check_each_was_sent_once()
+
+    def test_run_stops_if_the_records_of_an_interrupted_one_are_deleted(self):
+        self.start_held_run(1).kill()
+        self.site.run("topic", "trim", "held-topic", "--all", "--execute")
+        advice = re.search(r"'moldau (.*)' with (--to-offset \d+)", self.site.rejects(*self.command, "--execute"))
+        self.assertEqual(self.read(*TARGETS[1]), [])
+        self.site.run(*advice[1].split(), *advice[2].split())
+        self.site.run(*self.command, "--execute")
+        self.assertEqual(len(self.read(*TARGETS[1])), LETTERS)
 
     def test_lost_responses_repeat_nothing(self):
         self.proxy.is_cutting = True

@@ -160,6 +160,15 @@ class Redrive {
                                                      groups_.outage()));
                 sent = std::move(found);
             }
+            if (!sent.is_complete) {
+                co_return failed(FailureKind::other,
+                                 fmt::format("an interrupted run may have sent the letters {0} to {1} of {2}, and {3} "
+                                             "no longer has the records of that time. "
+                                             "Run 'moldau group reset-offsets {4} --topic {5}:{6} --execute' with "
+                                             "--to-offset {0} to send them again, or --to-offset {7} to skip them",
+                                             from, letters.next - 1, to_text(partition), to_text(source),
+                                             progress_group_, partition.topic, partition.partition, letters.next));
+            }
             const TopicInfo* topic = session_.topic(source.topic);
             const std::string topic_id = topic == nullptr ? "unknown" : topic->id.to_string();
             if (member_ && std::exchange(sending.topic_id, topic_id) != topic_id) {

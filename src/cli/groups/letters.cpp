@@ -103,13 +103,13 @@ Task<Outcome<SentRecords>> find_sent(Session& session, TopicPartition partition,
     const TopicPartitionSet only{partition};
     CLI_CO_TRY(starts, co_await list_offsets(session, only, earliest_offset, false, outage));
     CLI_CO_TRY(ends, co_await list_offsets(session, only, latest_offset, false, outage));
-    SentRecords sent;
+    SentRecords sent{.is_complete = starts.at(partition) <= from};
     const RecordsReader::OnRecord add = [&sent](Offset, Timestamp, const protocol::RecordView& record) {
         sent.hashes.insert(hash_of({owned(record.key), owned(record.value)}));
         return true;
     };
-    FetchOrder order{.partition = partition, .from = std::max(from, starts.at(partition)), .max_bytes = letters_bytes};
-    while (order.from < ends.at(partition)) {
+    FetchOrder order{.partition = partition, .from = from, .max_bytes = letters_bytes};
+    while (sent.is_complete && order.from < ends.at(partition)) {
         CLI_CO_TRY(fetched, co_await fetch_from_any_tier(session, order));
         const ByteView records = fetched.partitions.empty() ? ByteView() : fetched.partitions.front().records;
         const Offset next = end_of_batches(records, order.from);
