@@ -19,7 +19,13 @@ from mirrors import Site
 
 TARGETS = (("earlier", 0), ("held-topic", 0), ("held-topic", 1))
 LETTERS = 900
-SETTINGS = {"offsets.topic.num.partitions": 1, "group.initial.rebalance.delay.ms": 0}
+SETTINGS = {
+    "offsets.topic.num.partitions": 1,
+    "group.initial.rebalance.delay.ms": 0,
+    "log.cleaner.backoff.ms": 20,
+    "log.cleaner.min.cleanable.ratio": 0,
+    "replica.high.watermark.checkpoint.interval.ms": 100,  # A segment is compacted once it is checkpointed.
+}
 
 
 class HoldingProxy(CuttingProxy):
@@ -63,9 +69,14 @@ class RedriveTest(unittest.TestCase):
         def letter(offset):
             source = {"topic": topic, "partition": partition, "offset": 10_000 + offset, "group": "g"}
             headers = [{"key": f"__dlq.errors.{key}", "value": str(text)} for key, text in source.items()]
-            return json.dumps({"value": self.values[offset], "headers": headers})
+            return json.dumps({"key": self.values[offset][:8], "value": self.values[offset], "headers": headers})
 
         self.site.write("dlq.jobs", map(letter, range(first, first + 100)), "--json")
+
+    def write_values(self, replaced, values):
+        """Gives each value the key of a letter in `replaced`."""
+        lines = (f"{old[:8]}:{new}" for old, new in zip(replaced, values, strict=True))
+        self.site.write("held-topic", lines, "-p", 0, "--key-separator", ":")
 
     def start_run(self):
         command = [moldau_broker.binary(), *self.command, "--execute", "-b", self.node.address]
@@ -95,7 +106,7 @@ class RedriveTest(unittest.TestCase):
         # A partition takes several batches of the first megabyte of letters, so both runs end within the second one.
         self.start_held_run(1).kill()
         self.assertTrue(0 < len(self.read(*TARGETS[1])) < len(self.read(*TARGETS[0])))
-        self.site.write("held-topic", self.values, "-p", 0)
+        self.write_values(self.values, self.values)
         sent = sum(len(self.read(*target)) for target in TARGETS) - LETTERS
         self.assertEqual(sum(row["records"] for row in self.site.json(*self.command)), len(TARGETS) * LETTERS - sent)
         self.start_held_run(1).kill()
@@ -124,6 +135,27 @@ class RedriveTest(unittest.TestCase):
         self.site.run(*advice[1].split(), *advice[2].split())
         self.site.run(*self.command, "--execute")
         self.assertEqual(len(self.read(*TARGETS[1])), LETTERS)
+
+    def check_run_stops_after_compaction(self, count):
+        """Replaces the first `count` records of an interrupted run."""
+        self.start_held_run(1).kill()
+        replaced = self.read(*TARGETS[1])[:count]
+        self.site.run("topic", "alter", "held-topic", "--add", "cleanup.policy=compact,segment.ms=1")
+        self.write_values(replaced, ["newer"] * len(replaced))
+
+        def is_compacted():
+            self.write_values(["closes the segment"], ["filler"])
+            return replaced[0] not in self.read(*TARGETS[1])
+
+        processes.wait_until(is_compacted, "the compaction")
+        self.assertIn("may have sent the letters", self.site.rejects(*self.command, "--execute"))
+        self.assertNotIn(replaced[0], self.read(*TARGETS[1]))
+
+    def test_run_stops_if_compaction_has_removed_a_record_of_an_interrupted_one(self):
+        self.check_run_stops_after_compaction(1)
+
+    def test_run_stops_if_compaction_has_removed_all_records_of_an_interrupted_one(self):
+        self.check_run_stops_after_compaction(LETTERS)
 
     def test_lost_responses_repeat_nothing(self):
         self.proxy.is_cutting = True

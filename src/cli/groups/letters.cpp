@@ -112,11 +112,14 @@ Task<Outcome<SentRecords>> find_sent(Session& session, TopicPartition partition,
     while (sent.is_complete && order.from < ends.at(partition)) {
         CLI_CO_TRY(fetched, co_await fetch_from_any_tier(session, order));
         const ByteView records = fetched.partitions.empty() ? ByteView() : fetched.partitions.front().records;
-        const Offset next = end_of_batches(records, order.from);
-        if (std::exchange(order.from, next) == next) co_return has_no_record(partition, next);
+        if (end_of_batches(records, order.from) == order.from) co_return has_no_record(partition, order.from);
         protocol::BatchIterator batches(records);
         for (protocol::BatchView batch; batches.next(batch);) {
+            // A batch that compaction has removed may be any producer's.
+            if (batch.base_offset() > order.from) sent.is_complete = false;
+            order.from = std::max(order.from, batch.next_offset());
             if (!std::ranges::contains(producers, batch.producer_id())) continue;
+            if (batch.count() <= batch.last_offset_delta()) sent.is_complete = false;
             if (batch.producer_id() == producers.back())
                 sent.next_sequence = protocol::sequence_after(batch.last_sequence(), 1);
             if (const Result<> read = RecordsReader().read(batch.bytes(), from, {}, add); !read)

@@ -42,7 +42,7 @@ runtime::Task<Outcome<std::vector<std::optional<RecordContent>>>> take_originals
 std::size_t hash_of(const RecordContent& content);
 
 struct SentRecords {
-    bool is_complete = true;  ///< false: some may have been deleted since
+    bool is_complete = true;  ///< false: retention or compaction may have removed some
     std::multiset<std::size_t> hashes{};
     std::int32_t next_sequence = 0;  ///< of the last producer
 };
