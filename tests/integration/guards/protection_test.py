@@ -214,9 +214,9 @@ class MirroredProtectionTest(TwoNodes):
         tables.catch_up(self.b, "t")
         self.assertEqual(tables.row_count(lake, "t"), 11)
 
-    def fail_over(self, topics, *settings):
+    def fail_over(self, topics, *settings, of_a=None):
         """Partition 0 of each topic has 10 records in both clusters, and only A is left to rejoin."""
-        self.start()
+        self.start(of_a)
         for topic in topics:
             self.a.run("topic", "create", topic, "--partitions", 2, *(f"--config={each}" for each in settings))
             self.a.write(topic, range(10), "--partition", 0)
@@ -239,6 +239,23 @@ class MirroredProtectionTest(TwoNodes):
         self.a.run("topic", "alter", "t", "--add", "moldau.protected=false")
         self.a.run(*rejoin)
         self.assertEqual(self.a.read("t", "-p", "1"), ["old"])
+
+    def test_rejoin_copies_a_topic_again_only_after_its_table_has_the_records(self):
+        lake = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        rejoin = self.fail_over(["t"], of_a={"moldau.tables.directory": lake})
+        self.a.run("topic", "trim", "t:1", "--all", "--execute")
+        self.b.run("topic", "trim", "t:0", "--before", 5, "--execute")
+        obstacle = lake / "moldau/t/data"
+        obstacle.parent.mkdir(parents=True)
+        obstacle.touch()
+        self.a.run("topic", "alter", "t", "--add", f"moldau.table.mode=text,{tables.OFTEN}")
+        refusal = self.a.attempt(*rejoin).stderr
+        self.assertEqual(len(self.a.read("t", "-p", "0")), 10)
+        self.assertIn("the table of topic 't'", refusal)
+        obstacle.unlink()
+        tables.catch_up(self.a, "t")
+        self.a.run(*rejoin)
+        self.assertEqual((tables.row_count(lake, "t"), self.a.read("t", "-p", "1")), (10, ["old"]))
 
     def test_rejoin_does_not_empty_a_protected_topic_whose_source_has_deleted_the_common_records(self):
         rejoin = self.fail_over(["t"], PROTECTED)

@@ -9,6 +9,7 @@
 #include <moldau/config/config_def.h>
 #include <moldau/metadata/enforced_settings.h>
 #include <moldau/metadata/image.h>
+#include <moldau/metadata/mirrors.h>
 #include <moldau/protocol/messages/alter_configs.h>
 #include <moldau/protocol/messages/incremental_alter_configs.h>
 
@@ -118,15 +119,22 @@ metadata::ConfigMap settings_after(const Call& /*call*/,
     return after;
 }
 
-/// Returns the records that the request would expose to retention and compaction by turning tables off.
+/// Returns the records of topics with tables that the request would delete by copying a topic again, or expose to
+/// retention and compaction by turning its table off.
 std::vector<Removal> find_released_by(const Call& call, const auto& request) {
-    const auto is_mode = [](const auto& config) { return config.name.view() == metadata::table_mode_key; };
     std::vector<Removal> removals;
-    for (const auto& resource : request.resources)
-        if (resource.resource_type == static_cast<std::int8_t>(metadata::ResourceType::topic) &&
-            std::ranges::any_of(resource.configs, is_mode))
+    for (const auto& resource : request.resources) {
+        if (resource.resource_type != static_cast<std::int8_t>(metadata::ResourceType::topic)) continue;
+        const auto changes = [&resource](std::string_view key) {
+            return std::ranges::any_of(resource.configs, [key](const auto& each) { return each.name.view() == key; });
+        };
+        if (changes(metadata::mirror_keys::copy_again)) {
+            if (auto table = find_guarded_table(call, resource.resource_name)) removals.push_back({std::move(*table)});
+        } else if (changes(metadata::table_mode_key)) {
             if (auto removal = find_released_records(call, resource.resource_name, settings_after(call, resource)))
                 removals.push_back(std::move(*removal));
+        }
+    }
     return removals;
 }
 
