@@ -90,6 +90,7 @@ class StrictS3(http.server.ThreadingHTTPServer):
         self.gives_credentials, self.lifetime_s = threading.Event(), 3600
         self.gives_credentials.set()
         self.capacity_bytes = None  # It takes no object while it holds more.
+        self.closed_folder = None  # It takes no object whose key has this part.
         self.written_with = {}  # the headers of each write or copy, by key
 
     def __enter__(self):
@@ -204,6 +205,8 @@ class _Handler(http.server.BaseHTTPRequestHandler):
         if self.command == "PUT":
             if self.server.capacity_bytes and sum(map(len, list(objects.values()))) > self.server.capacity_bytes:
                 return self.reject(403, "QuotaExceeded")
+            if self.server.closed_folder in key.split("/"):
+                return self.reject(403, "AccessDenied")
             self.server.written_with[key] = self.headers
         if source := self.headers["x-amz-copy-source"]:
             objects[key] = objects[urllib.parse.unquote(source).removeprefix(f"/{BUCKET}/")]

@@ -26,6 +26,9 @@ struct LogSurvey {
 /// Drops the extents that the log no longer needs, and all of them if they do not continue its remote segments.
 void follow_log(PartitionBackup& partition, const LogSurvey& log);
 
+/// Returns whether remote segments have taken the place of records that `before` has in extents.
+bool counts_on_new_segments(const PartitionBackup& partition, const PartitionBackup& before);
+
 /// Drops the extents from the first one on whose pack is not in `stored` with its size. Returns whether it did.
 bool drop_lost_extents(PartitionBackup& partition, const PackSizes& written, const PackSizes& stored);
 

@@ -40,6 +40,11 @@ void follow_log(PartitionBackup& partition, const LogSurvey& log) {
     if (log.is_diverged || (!extents.empty() && extents.front().start > log.copied_end)) extents.clear();
 }
 
+bool counts_on_new_segments(const PartitionBackup& partition, const PartitionBackup& before) {
+    return partition.truncations == before.truncations &&
+           std::max(partition.start, before.copied_end) < std::min(partition.copied_end, before.end());
+}
+
 bool drop_lost_extents(PartitionBackup& partition, const PackSizes& written, const PackSizes& stored) {
     const auto lost = std::ranges::find_if(partition.extents, [&](const Extent& each) {
         const auto found = stored.find(each.pack);

@@ -1,6 +1,7 @@
 #include "writer/record_round.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include <moldau/base/log.h>
 #include <moldau/client/offsets.h>
@@ -43,6 +44,7 @@ void RecordRound::add_catalogue(const client::ClusterInfo& cluster, const Backup
     const auto topic = cluster.topics.find(std::string(metadata::remote_metadata_topic));
     if (topic == cluster.topics.end() || topic->second.partitions.empty()) {
         backup_.defects.emplace_back("it lacks the list of remote segments");
+        lacks_catalogue_ = true;
         return;
     }
     add_partitions(topic->first, topic->second, {.holds_records = true}, *backup_.catalogue);
@@ -61,6 +63,24 @@ void RecordRound::add_partitions(const std::string& name, const client::TopicInf
 
 bool RecordRound::holds_records() const {
     return std::ranges::any_of(backup_.topics, [](const auto& each) { return each.second.holds_records; });
+}
+
+bool RecordRound::is_lagging() const {
+    return lacks_catalogue_ || std::ranges::any_of(by_leader_ | std::views::values | std::views::join,
+                                                   [](const Item& item) { return item.partition->is_lagging; });
+}
+
+void RecordRound::keep_extents(const Backup& last) {
+    for (Item& item : by_leader_ | std::views::values | std::views::join) {
+        const auto topic = last.topics.find(item.name.topic);
+        if (!item.rule.holds_records || topic == last.topics.end() || topic->second.id != item.id) continue;
+        const auto before = topic->second.partitions.find(item.name.partition);
+        if (before == topic->second.partitions.end() || !counts_on_new_segments(*item.partition, before->second))
+            continue;
+        *item.partition = before->second;
+        item.partition->is_lagging = true;
+        item.log.reset();
+    }
 }
 
 void RecordRound::give_up(Item& item, const std::string& reason) {

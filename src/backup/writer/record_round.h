@@ -27,10 +27,14 @@ class RecordRound {
     /// Takes the starts of the logs and the ends of their remote segments. With `compares_batches` the leaders also
     /// check that they have the last batch of the extents. Returns whether all have responded.
     runtime::Task<bool> survey(bool compares_batches);
+    /// Takes back the survey of each partition that has exchanged extents of `last` for remote segments, and lets it
+    /// lag. For a backup whose catalogue may not name these segments.
+    void keep_extents(const Backup& last);
     /// Lets the leaders write packs until they have reached their high watermarks. No pack begins after `deadline`.
     /// `busy_since`: the logs have been read without a pause since then.
     runtime::Task<void> write_packs(runtime::TimePoint deadline, Timestamp busy_since);
 
+    bool is_lagging() const;
     /// Returns why the first lagging partition lags, unless only time was missing.
     const std::string& problem() const { return problem_; }
     bool has_more() const { return has_more_; }
@@ -67,6 +71,7 @@ class RecordRound {
     std::map<NodeId, std::vector<Item>> by_leader_;
     Timestamp last_pack_time_{0};
     bool compares_batches_ = false;
+    bool lacks_catalogue_ = false;
     std::string problem_;
     bool has_more_ = false;
 };

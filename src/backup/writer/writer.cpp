@@ -186,15 +186,14 @@ Task<Outcome<Backup>> Writer::collect(const RoundOptions& options, RoundReport& 
     records.add_topics(cluster, *last_);
     const bool has_surveyed_topics = co_await records.survey(!has_compared_);
     co_await reader_->read_groups(cluster, *last_, next);
-    if (records.holds_records()) {
-        co_await reader_->await_commits(cluster, next);
-        co_await records.write_packs(deadline(), *busy_since_);
-    }
+    if (records.holds_records()) co_await reader_->await_commits(cluster, next);
     // After the survey, so that it names each segment that the backup counts on.
     RecordRound catalogue(session_, owner_, options, next);
     if (options.lists_segments) catalogue.add_catalogue(cluster, *last_);
     const bool has_surveyed_catalogue = co_await catalogue.survey(!has_compared_);
     co_await catalogue.write_packs(deadline(), *busy_since_);
+    if (catalogue.is_lagging()) records.keep_extents(*last_);
+    if (records.holds_records()) co_await records.write_packs(deadline(), *busy_since_);
     // Last, so that it has the schema of each record.
     co_await reader_->read_schemas(*last_, next);
     co_await reader_->drop_deleted_topics(*last_, next);

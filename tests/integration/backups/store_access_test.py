@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """How a broker and `moldau remote` use their store: credentials, settings, errors and the amount of downloads."""
 
+import json
 import os
 import pathlib
 import tempfile
@@ -11,6 +12,7 @@ import integration
 from integration import processes
 
 # isort: split
+import backups
 import paced_readers
 import tiers
 import wire
@@ -146,6 +148,32 @@ class ErrorsTest(StoreTest):
         self.node.stop()
         self.assertEqual(len(self.log_lines("cannot read t-0")), 1)
         self.assertIn(lost.name, self.log_lines("cannot read t-0")[0])
+
+
+class FailingPacksTest(StoreTest):
+    def await_backup(self, condition):
+        def find():
+            key = max((key for key in list(self.s3.objects) if "/backups/" in key), default="")
+            backup = json.loads(self.s3.objects.get(key, "null"))
+            return backup and condition(backup) and f"{key.split('/')[1]}/{int(pathlib.Path(key).stem)}"
+
+        return processes.wait_until(find, "the backup")
+
+    def test_backup_keeps_its_records_until_it_lists_their_segments(self):
+        self.start(s3_settings(self.s3.url) | {backups.RECORDS_KEY: "true", backups.DELAY_KEY: 3_600_000})
+        tiers.create(self.site, "t")
+        self.site.write("t", RECORDS[:100])
+        self.await_backup(lambda each: backups.end(each, "t") == 100)
+        self.s3.closed_folder = "packs"
+        self.site.write("t", RECORDS[100:], *tiers.SMALL_BATCHES)
+        tiers.wait_until_released(self.node.data / "t-0")
+        self.site.run("topic", "create", "later")
+        name = self.await_backup(lambda each: "later" in [topic["name"] for topic in each["topics"]])
+        words = ("restore", "-b", self.node.address, f"--backup={name}", "--topics=t", "--as=restored", "--execute")
+        remote(self.directory, s3_settings(self.s3.url), *words, "--accept-loss")
+        self.assertEqual(self.site.read("restored")[:100], RECORDS[:100])
+        self.s3.closed_folder = None
+        self.await_backup(lambda each: backups.end(each, "t") == len(RECORDS) and not backups.lagging(each))
 
 
 class DownloadsTest(StoreTest):
