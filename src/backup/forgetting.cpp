@@ -72,17 +72,20 @@ class ForgettingPlanner {
     Result<Forgetting> run(TopicId live_owner, const std::set<TopicId>& live_topics) {
         MOLDAU_TRY(segments, list_segments(store_));
         MOLDAU_TRY(names, list_backups(store_));
+        MOLDAU_TRY(without_backups, list_other_generations(store_, owner_));
+        without_backups.erase(live_owner);
         plan_.newest = {owner_, no_timestamp};
         for (auto name = names.begin(); name != names.end(); ++name) {
             const bool is_newest = std::next(name) == names.end() || std::next(name)->owner != name->owner;
+            without_backups.erase(name->owner);
             if (name->owner == owner_) MOLDAU_CHECK(read_own(*name));
             if (name->owner != owner_ && is_newest) MOLDAU_CHECK(read_other(*name, segments));
         }
         (listed_generations_.contains(live_owner) ? shared_ : kept_).insert(live_topics.begin(), live_topics.end());
         if (are_generations(owner_, live_owner) && !listed_generations_.contains(live_owner))
-            plan_.undecided_segments = std::ranges::count_if(segments, [&](const auto& each) {
-                return live_topics.contains(each.first.topic_id) && plan_.topics.contains(each.first.topic_id);
-            });
+            leave_undecided(live_owner, segments, [&](TopicId id) { return live_topics.contains(id); });
+        // Nothing in the store says which topics a locked-out cluster has.
+        if (!without_backups.empty()) leave_undecided(*without_backups.begin(), segments, [](TopicId) { return true; });
         MOLDAU_CHECK(add_segments(segments));
         add_deleted_topics();
         MOLDAU_CHECK(add_own_objects());
@@ -103,7 +106,7 @@ class ForgettingPlanner {
         for (const auto& [id, deletion] : backup->deletions) plan_.topics[id].name = deletion.topic;
         plan_.newest = name;
         plan_.cluster_id = backup->cluster_id;
-        plan_.address = backup->writer ? backup->writer->address : "";
+        plan_.writer = backup->writer.value_or(WriterStamp());
         std::map<TopicId, StoredTopic> topics = list_stored_topics(name, *backup);
         deleted_.merge(own_);
         for (const auto& [id, topic] : topics) deleted_.erase(id);
@@ -141,6 +144,16 @@ class ForgettingPlanner {
         if (find_expired(backup, objects.packs, segments).empty()) others_.merge(list_stored_topics(name, backup));
         other_schemas_.push_back(std::move(backup.schemas));
         return {};
+    }
+
+    void leave_undecided(TopicId generation, const StoredSegments& segments, const auto& may_have_topic) {
+        plan_.unlisted_generation = generation;
+        plan_.undecided_segments = 0;
+        for (const auto& [name, objects] : segments) {
+            if (!plan_.topics.contains(name.topic_id) || !may_have_topic(name.topic_id)) continue;
+            kept_.insert(name.topic_id);
+            ++plan_.undecided_segments;
+        }
     }
 
     Result<> add_segments(const StoredSegments& segments) {

@@ -105,6 +105,14 @@ Result<OwnObjects> list_own_objects(const Store& store, TopicId owner) {
     return objects;
 }
 
+Result<std::set<TopicId>> list_other_generations(const Store& store, TopicId owner) {
+    std::set<TopicId> others;
+    MOLDAU_CHECK(list_folder(store, generations_prefix(owner), [&](std::string_view key, std::uint64_t /*size_bytes*/) {
+        if (const auto other = parse_owner(key); other && *other != owner) others.insert(*other);
+    }));
+    return others;
+}
+
 Error lacks_backups(const Store& store) {
     return {Errc::invalid,
             fmt::format("the {} has none of this cluster's backups with the prefix '{}', so nothing is written there. "

@@ -21,11 +21,12 @@ struct Forgetting {
 
     BackupName newest{};  ///< with no_timestamp if only packs or markers are left
     std::string cluster_id{};
-    std::string address{};  ///< of the broker that wrote that backup; may be empty
+    WriterStamp writer{};  ///< of that backup; its address may be empty
     std::map<TopicId, Topic> topics{};
     std::set<LostRecords> lost_records{};    ///< that no other cluster has restored
     std::vector<BackupName> last_schemas{};  ///< the backups with schemas that no other cluster's newest backup has
-    std::size_t undecided_segments = 0;      ///< they stay, because the running generation has no list yet
+    std::size_t undecided_segments = 0;      ///< they stay, because a generation that may need them has no list yet
+    TopicId unlisted_generation{};
     std::uint64_t size_bytes = 0;
     /// In the order of their removal. Backups come last, because only they say which segments are the cluster's.
     std::vector<std::string> record_keys{};

@@ -44,7 +44,8 @@ struct PackName {
     friend auto operator<=>(const PackName&, const PackName&) = default;
 };
 
-/// Both return `nullopt` for the key of any other object.
+/// These return `nullopt` for the key of any other object.
+std::optional<TopicId> parse_owner(std::string_view key);
 std::optional<BackupName> parse_backup_name(std::string_view key);
 std::optional<PackName> parse_pack_name(std::string_view key, TopicId owner);
 

@@ -55,6 +55,8 @@ struct OwnObjects {
 };
 /// Lists the backups and packs of one cluster.
 Result<OwnObjects> list_own_objects(const Store& store, TopicId owner);
+/// Returns the other generations of a cluster that have an object in the store, if only the marker of a lockout.
+Result<std::set<TopicId>> list_other_generations(const Store& store, TopicId owner);
 /// Returns the error for a store that has no backup of a cluster that has written some.
 Error lacks_backups(const Store& store);
 

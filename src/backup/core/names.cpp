@@ -53,10 +53,14 @@ std::optional<BackupName> BackupName::parse(std::string_view text) {
     return owner && time ? std::optional(BackupName{*owner, Timestamp(*time)}) : std::nullopt;
 }
 
-std::optional<BackupName> parse_backup_name(std::string_view key) {
-    constexpr std::size_t id_size = 22;
+std::optional<TopicId> parse_owner(std::string_view key) {
     if (!key.starts_with(own_objects_folder)) return std::nullopt;
-    const std::optional<Uuid> owner = Uuid::parse(key.substr(own_objects_folder.size(), id_size));
+    key.remove_prefix(own_objects_folder.size());
+    return Uuid::parse(key.substr(0, key.find('/')));
+}
+
+std::optional<BackupName> parse_backup_name(std::string_view key) {
+    const std::optional<TopicId> owner = parse_owner(key);
     const auto time = parse_number<std::int64_t>(stem_of(key));
     if (!owner || !time) return std::nullopt;
     const BackupName name{*owner, Timestamp(*time)};

@@ -22,27 +22,27 @@ using backup::Forgetting;
 
 /// A busy cluster writes a backup every minute.
 constexpr std::int64_t min_silence_ms = 5 * 60'000;
-/// An idle one writes a backup every ten minutes.
-constexpr std::int64_t max_idle_silence_ms = 15 * 60'000;
 constexpr runtime::Duration probe_timeout = std::chrono::seconds(3);
 
 /// An idle cluster writes few backups, so its address is tried too. The new cluster may have taken that over. Fails if
 /// both signs agree, because --accept-loss is the usual flag for a last copy, and must not cover a running cluster.
 runtime::Task<Outcome<std::string>> find_sign_of_life(const Context& context, const Forgetting& plan) {
     runtime::Shard& shard = context.world.shard;
-    const Result<std::vector<runtime::Endpoint>> address = parse_endpoints(plan.address);
-    if (!plan.address.empty() && address && address->size() == 1) {
+    const Result<std::vector<runtime::Endpoint>> address = parse_endpoints(plan.writer.address);
+    if (!plan.writer.address.empty() && address && address->size() == 1) {
         const auto has_it = [&](const auto& broker) {
             return to_text(broker.second.endpoint) == to_text(address->front());
         };
         const bool is_taken_over = std::ranges::any_of(context.session.cluster().brokers, has_it);
         if (!is_taken_over)
             if (co_await context.world.transport.connect(shard, address->front(), shard.now() + probe_timeout)) {
-                const std::string sign = fmt::format("its broker's address {} accepts connections", plan.address);
-                if (shard.clock().wall_time() - plan.newest.time >= max_idle_silence_ms) co_return sign;
+                const std::string sign =
+                    fmt::format("its broker's address {} accepts connections", plan.writer.address);
+                if (shard.clock().wall_time() - plan.newest.time - min_silence_ms >= plan.writer.renewal_ms)
+                    co_return sign;
                 co_return failed(FailureKind::other,
-                                 fmt::format("nothing was removed, because that cluster may still run: {}, and it has "
-                                             "written a backup within the last 15 minutes. Stop it first",
+                                 fmt::format("nothing was removed, because that cluster may still run: {}, and its "
+                                             "next backup is not overdue. Stop it first",
                                              sign));
             }
     }
@@ -107,11 +107,12 @@ runtime::Task<Outcome<>> forget_cluster(const Context& context, const RemoteComm
             "would lose remote segments");
     CLI_CO_TRY(sign, co_await find_sign_of_life(context, *plan));
     if (!sign.empty()) losses.push_back("that cluster may still run, and would lose its remote segments: " + sign);
-    if (plan->undecided_segments > 0)
-        losses.push_back(
-            fmt::format("{} could stay in the store for good, because this cluster has no complete backup that lists "
-                        "its own. Wait for one",
-                        counted(plan->undecided_segments, "remote segment")));
+    if (const bool is_live = plan->unlisted_generation == live_owner; plan->undecided_segments > 0)
+        losses.push_back(fmt::format(
+            "{} could stay in the store for good, because {} has no complete backup that lists its own. {}",
+            counted(plan->undecided_segments, "remote segment"),
+            is_live ? "this cluster" : fmt::format("the generation {}", plan->unlisted_generation),
+            is_live ? "Wait for one" : "Run 'moldau remote new-generation' in its cluster, or forget it first"));
     std::set<TopicId> with_lost_records;
     for (const backup::LostRecords& lost : plan->lost_records) with_lost_records.insert(lost.id);
     std::vector<std::string> last_copies;

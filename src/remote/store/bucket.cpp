@@ -291,16 +291,8 @@ Task<Result<>> Bucket::announce_generation(runtime::Shard& home, TopicId owner) 
 
 Task<Result<std::optional<TopicId>>> Bucket::find_other_generation(runtime::Shard& home, TopicId owner) {
     return run(home, Operation::removal, [this, owner]() -> Result<std::optional<TopicId>> {
-        const std::string& prefix = options_.key_prefix;
-        std::optional<TopicId> other;
-        const auto note_owner = [&](const objects::ObjectEntry& entry) {
-            if (!entry.key.starts_with(prefix + backup::generations_prefix(owner))) return;
-            const std::string name = entry.key.substr(prefix.size() + backup::own_objects_folder.size());
-            const std::optional<Uuid> found = Uuid::parse(name.substr(0, name.find('/')));
-            if (found && *found != owner) other = found;
-        };
-        MOLDAU_CHECK(options_.store.list(prefix + backup::generations_prefix(owner), note_owner));
-        return other;
+        MOLDAU_TRY(others, backup::list_other_generations({&options_.store, options_.key_prefix}, owner));
+        return others.empty() ? std::nullopt : std::optional(*others.begin());
     });
 }
 

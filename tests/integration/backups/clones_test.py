@@ -142,6 +142,23 @@ class ClonesTest(CopiedDisks):
         self.assertTrue(self.old.read("t") == RECORDS)
         self.assertEqual(self.begin_generation(self.old), marker.parent.name)
 
+    def test_third_cluster_that_forgets_a_clone_leaves_the_segments_of_the_locked_out_original(self):
+        owner = owner_of(self.fill_tiered())
+        self.old_node.server.pause()
+        with self.node_from(self.copy_data()) as clone:
+            Site(clone.address).run("topic", "create", "of-the-clone")
+            self.await_backup("of-the-clone")
+        self.old_node.server.resume()
+        (marker,) = processes.wait_until(lambda: list(self.root.glob("moldau/*/locked-out")), "the marker")
+        _, site, _ = self.start()
+        site.run("topic", "create", "of-the-third")
+        objections = self.forget(site, owner).stderr
+        segments = set(self.root.glob("t-*/0/*"))
+        self.assertEqual(self.forget(site, owner, "--accept-loss").returncode, 0)
+        self.assertEqual(set(self.root.glob("t-*/0/*")), segments)
+        self.assertTrue(self.old.read("t") == RECORDS)
+        self.assertIn(f"the generation {marker.parent.name} has no complete backup", objections)
+
 
 if __name__ == "__main__":
     unittest.main()
