@@ -210,10 +210,11 @@ void add_topic_notes(const RestoreOptions& options, const Target& target, Restor
         if (topic.step == Step::keep) continue;
         if (topic.has_records()) check_retention(options, name, topic, target, plan);
         if (topic.has_records()) continue;
-        const bool has_unlisted = std::ranges::any_of(plan.omissions, [&topic](const Omission& each) {
+        const auto is_unlisted = [&topic](const Omission& each) {
             return each.id == topic.source_id && each.offsets && !each.is_deleted;
-        });
-        if (has_unlisted && !options.topics.empty() && !options.at && !options.takes_all_segments && !target.is_absent)
+        };
+        if (!options.topics.empty() && !options.at && !options.takes_all_segments && !target.is_absent &&
+            std::ranges::any_of(plan.omissions, is_unlisted))
             add_loss(plan, options.accepts_loss, fmt::format("this backup lists no remote segment of topic '{}'", name),
                      "--all-segments takes those in the store, and --accept-loss restores the topic empty");
         else if (!plan.backup.topics.at(topic.source).holds_records)
