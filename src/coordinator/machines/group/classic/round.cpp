@@ -158,11 +158,11 @@ protocol::JoinGroupResponse current_generation(const Group& group, const Member&
     if (!classic.leads(member.id)) return response;
     response.members.reserve(classic.members().size());
     for (const auto& [id, other] : classic.members()) {
-        auto& told = response.members.emplace_back();
-        told.member_id = Text(id);
-        told.group_instance_id = other.instance_id;
+        auto& listed = response.members.emplace_back();
+        listed.member_id = Text(id);
+        listed.group_instance_id = other.instance_id;
         const ByteView metadata = other.metadata_of(classic.protocol().value_or(""));
-        told.metadata = protocol::Blob(Bytes(metadata.begin(), metadata.end()));
+        listed.metadata = protocol::Blob(Bytes(metadata.begin(), metadata.end()));
     }
     return response;
 }
