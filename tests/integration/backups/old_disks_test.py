@@ -34,8 +34,9 @@ class OldDisksTest(CopiedDisks):
         return done.stderr
 
     def follow_advice(self, site, message):
-        advice = re.search(r"run 'moldau remote restore --config FILE ([^']*)'", message)[1]
-        site.run(*self.restore, *shlex.split(advice))
+        advice = re.search(r"run 'moldau remote restore --config FILE ([^']*)'", message)
+        self.assertIsNotNone(advice, message)
+        site.run(*self.restore, *shlex.split(advice[1]))
 
     def test_old_disks_change_nothing_in_the_store_also_after_a_restart(self):
         self.fill_tiered()
@@ -177,7 +178,8 @@ class OldDisksTest(CopiedDisks):
         backups.wait_for(self.root, lambda each: each["schemas"])
         self.old.run("topic", "alter", "_schemas", "--add", "moldau.protected=false")
         self.old.run("topic", "delete", "_schemas")
-        lost = owner_of(backups.wait_for(self.root, lambda each: not each["schemas"]))
+        # The round that meets the deletion may write an incomplete backup, which a restore would pass over.
+        lost = owner_of(backups.wait_for(self.root, lambda each: not each["schemas"] and not each["defects"]))
         self.old_node.kill()
         _, site, registry = self.start()
         site.run(*self.restore, "--execute")
