@@ -16,12 +16,13 @@ PREREQUISITES = '[ "$EUID" = 0 ] || { echo needs root; exit 1; }; type micromamb
 PACKAGES = "./dev package test; ./dev archive bookworm; ./dev sandbox-packages test"
 
 # The parts of a kind start in this order. An empty MOLDAU_SOAK drops the bounds on time, because other parts run too.
+# AddressSanitizer would double the time. The workflow of a tag runs it before it publishes anything.
 PARTS = (
-    Part("build", Kind.PREPARES, f"{PREREQUISITES}; ./dev setup --clients; ./dev build; tests/lib/last_release.py"),
+    Part("build", Kind.PREPARES, f"{PREREQUISITES}; ./dev setup --clients; ./dev build"),
     Part("interop", Kind.WAITS, "MOLDAU_SOAK= MOLDAU_KAFKA_IMAGES=10 ./dev soak interop"),
     Part("system", Kind.WAITS, "MOLDAU_SOAK= ./dev soak system"),
     Part("packages", Kind.WAITS, PACKAGES),
-    Part("asan", Kind.COMPUTES, "./dev test asan"),
+    Part("last", Kind.COMPUTES, "tests/lib/last_release.py"),
     Part("sim", Kind.COMPUTES, "./dev test sim; MOLDAU_SOAK_MINUTES=1 ./dev soak sim"),
     Part("lint", Kind.COMPUTES, "./dev lint full"),
 )
