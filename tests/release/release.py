@@ -19,11 +19,11 @@ PACKAGES = "./dev package test; ./dev archive bookworm; ./dev sandbox-packages t
 # AddressSanitizer would double the time. The workflow of a tag runs it before it publishes anything.
 PARTS = (
     Part("build", Kind.PREPARES, f"{PREREQUISITES}; ./dev setup --clients; ./dev build"),
-    Part("interop", Kind.WAITS, "MOLDAU_SOAK= MOLDAU_KAFKA_IMAGES=10 ./dev soak interop"),
-    Part("system", Kind.WAITS, "MOLDAU_SOAK= ./dev soak system"),
     Part("packages", Kind.WAITS, PACKAGES),
+    Part("system", Kind.WAITS, "MOLDAU_SOAK= ./dev soak system"),
+    Part("interop", Kind.WAITS, "MOLDAU_SOAK= ./dev soak interop --release"),
+    Part("sim", Kind.WAITS, "./dev test sim"),
     Part("last", Kind.COMPUTES, "tests/lib/last_release.py"),
-    Part("sim", Kind.COMPUTES, "./dev test sim; MOLDAU_SOAK_MINUTES=1 ./dev soak sim"),
     Part("lint", Kind.COMPUTES, "./dev lint full"),
 )
 

@@ -17,7 +17,7 @@ import time
 
 class Kind(enum.Enum):
     PREPARES = "runs first and alone; nothing runs after it has failed"
-    WAITS = "has real processes that mostly wait"
+    WAITS = "has time limits, which it would exceed on a crowded machine"
     COMPUTES = "takes the processor time that the waiting parts leave"
 
 
@@ -123,7 +123,7 @@ class Runner:
 
     def run(self, parts):
         """Runs all parts, also after one has failed. KeyboardInterrupt ends those that are running."""
-        stages = ({Kind.PREPARES: 1}, {Kind.WAITS: max(self._cores // 2, 2), Kind.COMPUTES: 2})
+        stages = ({Kind.PREPARES: 1}, {Kind.WAITS: max(self._cores // 2, 1), Kind.COMPUTES: 2})
         for at_once in stages:
             pools = {kind: concurrent.futures.ThreadPoolExecutor(count) for kind, count in at_once.items()}
             try:
