@@ -13,6 +13,8 @@ from cluster import Cluster
 # The tool sets no retries, because Kafka's oldest tests counted lost records.
 PRODUCER_SETTINGS = {"enable.idempotence": "true", "retries": 2**31 - 1}
 RECORDS_A_SECOND = 200
+# The tool closes its producer on another thread than the one that sends. That record never leaves the process.
+STOPPED_WHILE_SENDING = "Producer closed while send in progress"
 
 
 class Tool:
@@ -50,7 +52,7 @@ class Producer(Tool):
     def take(self, event):
         if event["name"] == "producer_send_success":
             self.acknowledged[int(event["value"])] = (event["partition"], event["offset"])
-        elif event["name"] == "producer_send_error":
+        elif event["name"] == "producer_send_error" and event["message"] != STOPPED_WHILE_SENDING:
             self.errors.append(event["message"])
 
     def wait_for_more(self, seconds=2):
