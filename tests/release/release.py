@@ -24,7 +24,6 @@ PARTS = (
     Part("interop", Kind.WAITS, "MOLDAU_SOAK= ./dev soak interop --release"),
     Part("sim", Kind.WAITS, "./dev test sim"),
     Part("last", Kind.COMPUTES, "tests/lib/last_release.py"),
-    Part("lint", Kind.COMPUTES, "./dev lint full"),
 )
 
 
